@@ -38,32 +38,26 @@ internal sealed record Acknowledgements(IReadOnlyDictionary<string, string[]> Va
     }
 
     /// <summary>Returns how many steps of each sequence plain reads show through a node. Fails if a step is lost, or half applied.</summary>
-    public Task<List<int>> ReadStepsAsync(RealNode node) => ReadStepsAsync(node, (steps, redis) => steps.ReadAsync(redis, node));
+    public Task<int[]> ReadStepsAsync(RealNode node) => ForEachAsync(node, (steps, redis) => steps.ReadAsync(redis, node));
 
-    /// <summary>Does the same as <see cref="ReadStepsAsync(RealNode)"/> with one atomic operation for each sequence.</summary>
-    public Task<List<int>> ReadStepsAtomicallyAsync(RealNode node) =>
-        ReadStepsAsync(node, (steps, redis) => steps.ReadAtomicallyAsync(redis, node));
+    /// <summary>Does the same as <see cref="ReadStepsAsync"/> with one atomic operation for each sequence.</summary>
+    public Task<int[]> ReadStepsAtomicallyAsync(RealNode node) =>
+        ForEachAsync(node, (steps, redis) => steps.ReadAtomicallyAsync(redis, node));
 
-    /// <inheritdoc cref="StepSequence.DeleteAsync"/>
-    public async Task DeleteStepsAsync(RealNode node)
-    {
-        using var redis = await RawRedis.ConnectAsync(node.RedisPort, Cancel);
-        foreach (var steps in Steps)
-        {
-            await steps.DeleteAsync(redis);
-        }
-    }
+    /// <summary>Deletes the keys of each sequence in one atomic operation, which shows that none of their slots is left blocked.</summary>
+    public async Task DeleteStepsAsync(RealNode node) =>
+        Assert.All(await ForEachAsync(node, static (steps, redis) => steps.DeleteAsync(redis)), Assert.Empty);
 
-    private async Task<List<int>> ReadStepsAsync(RealNode node, Func<StepSequence, RawRedis, Task<int>> read)
+    // Requests that arrive together cost the nodes less. Each connection blocks a thread.
+    private Task<T[]> ForEachAsync<T>(RealNode node, Func<StepSequence, RawRedis, Task<T>> ask)
     {
         Assert.Contains(Steps, static steps => steps.Acknowledged > 0);
-        using var redis = await RawRedis.ConnectAsync(node.RedisPort, Cancel);
-        var shown = new List<int>();
-        foreach (var steps in Steps)
-        {
-            shown.Add(await read(steps, redis));
-        }
+        return Task.WhenAll(Steps.Select(steps => Task.Run(() => AskAsync(steps), Cancel)));
 
-        return shown;
+        async Task<T> AskAsync(StepSequence steps)
+        {
+            using var redis = await RawRedis.ConnectAsync(node.RedisPort, Cancel);
+            return await ask(steps, redis);
+        }
     }
 }

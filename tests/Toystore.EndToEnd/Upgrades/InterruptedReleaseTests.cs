@@ -13,12 +13,6 @@ public sealed class InterruptedReleaseTests : KilledClusterTests
     private const int KeysBefore = 300;
     private const int AttemptsMax = 10;
 
-    private static (StepKind, bool)[] ClientsOf(int level) => level switch //TEMP
-    { //TEMP
-        < ClusterLevel.OfCollections => [(StepKind.Increments, false), (StepKind.Increments, false)], //TEMP
-        < ClusterLevel.OfBallots => [(StepKind.Increments, false), (StepKind.PushesAndPops, false), (StepKind.Transfers, true)], //TEMP
-        _ => Clients, //TEMP
-    }; //TEMP
     private static readonly (StepKind, bool)[] Clients =
     [
         (StepKind.Increments, false),
@@ -41,7 +35,7 @@ public sealed class InterruptedReleaseTests : KilledClusterTests
     [MemberData(nameof(Releases))]
     public async Task Transactions_are_whole_hints_arrive_and_the_move_ends(string release, int level)
     {
-        var archive = new ReleasedArchive(release, "move");
+        var archive = new ReleasedArchive(release, "move.tar.br");
         if (archive.AwaitsRecording)
         {
             await RecordMoveAsync(archive);
@@ -77,7 +71,7 @@ public sealed class InterruptedReleaseTests : KilledClusterTests
     [MemberData(nameof(Releases))]
     public async Task The_refill_of_a_wiped_node_ends(string release, int level)
     {
-        var archive = new ReleasedArchive(release, "refill");
+        var archive = new ReleasedArchive(release, "refill.tar.br");
         if (archive.AwaitsRecording)
         {
             await RecordRefillAsync(archive);
@@ -121,7 +115,7 @@ public sealed class InterruptedReleaseTests : KilledClusterTests
 
             // n1 and n2 begin to copy their shares of n3's slots, and n4 cannot.
             (await cluster[1].RunAsync("cluster", "leave", leaving.Id, "--timeout", "60s")).Expect(0);
-            var steps = new StepLoad([cluster[1], cluster[2], leaving], ClientsOf(leaving.Level));
+            var steps = new StepLoad([cluster[1], cluster[2], leaving], Clients);
             await Polling.UntilAsync(
                 "slots move, and hints wait for n4",
                 async () =>
@@ -135,7 +129,6 @@ public sealed class InterruptedReleaseTests : KilledClusterTests
             // Votes are open unless all clients happen to be between two steps.
             var acknowledged = new Acknowledgements(history.Remaining(), await steps.UntilEndedAsync());
             if (
-                leaving.Level < ClusterLevel.OfBallots || //TEMP
                 (await OpenTransaction.FindAsync(cluster, acknowledged.Steps)).Any(static open => open.Payer.Votes >= 2))
             {
                 acknowledged.Write(cluster);
@@ -154,7 +147,7 @@ public sealed class InterruptedReleaseTests : KilledClusterTests
         var stopped = cluster[3];
         var wiped = cluster[4];
         await Copies.WriteAsync(cluster[1], history, KeysBefore, longest: 500);
-        var steps = new StepLoad([wiped], ClientsOf(wiped.Level));
+        var steps = new StepLoad([wiped], Clients);
         await steps.UntilBusyAsync();
         await wiped.StopAsync(Cancel);
         var acknowledged = new Acknowledgements(history.Remaining(), await steps.UntilEndedAsync());

@@ -22,7 +22,7 @@ public sealed class ReleasedApplicationTests : RealProcessTests
     [InlineData("0.9.0", 7)]
     public async Task An_application_runs_on_its_old_directory_from_its_first_call_on(string release, int level)
     {
-        var archive = new ReleasedArchive(release, "application");
+        var archive = new ReleasedArchive(release, "application.tar.br");
         if (archive.AwaitsRecording)
         {
             Assert.Equal(Dotnet.ToystoreDll, ReleasedArchive.RecordedProgram); // the node runs in this process

@@ -85,7 +85,7 @@ public sealed class ReleasedDataTests : RealProcessTests
     [InlineData("0.9.0", 7, "b2bc7d3f8b652d2ec96865b68ad8f80e22cca174abe1aed7889e242a747d590f")]
     public async Task Data_of_a_release_opens_whole_and_its_backup_restores(string release, int level, string bigSha256)
     {
-        await new ReleasedArchive(release, "data").ExtractAsync(Root);
+        await new ReleasedArchive(release, "data.tgz").ExtractAsync(Root);
         var dev = Keep(RunningProcess.Toystore("dev", "--data", Path.Combine(Root, "data"), "--port-offset", $"{PortOffset}"));
         await Polling.UntilAsync(
             "the nodes have started",
@@ -114,7 +114,7 @@ public sealed class ReleasedDataTests : RealProcessTests
     [InlineData("f0b1760", 6, "36ba69a2252d7a869d4b038dbd22d139c3e503089e1fee2bfacecba677091b26")]
     public async Task Data_waits_for_a_missing_member_until_one_command_opens_it_without(string release, int level, string bigSha256)
     {
-        await new ReleasedArchive(release, "data").ExtractAsync(Root);
+        await new ReleasedArchive(release, "data.tgz").ExtractAsync(Root);
         var cluster = OpenCluster(Path.Combine(Root, "data"));
         RealNode[] present = [cluster[1], cluster[2]];
         Array.ForEach(present, static node => node.Start());
@@ -155,7 +155,7 @@ public sealed class ReleasedDataTests : RealProcessTests
             Assert.Equal(":2\r\n", redis.Ask("DEL", "d:string", "d:hash"));
         }
 
-        await new ReleasedArchive(release, "backup").ExtractAsync(Root);
+        await new ReleasedArchive(release, "backup.tgz").ExtractAsync(Root);
         (await ToystoreAsync("restore", Path.Combine(Root, "backup"), "--node", $"127.0.0.1:{8101 + PortOffset}")).Expect(0);
     }
 

@@ -116,11 +116,11 @@ internal sealed record StepSequence(StepKind Kind, string Name)
         return StepsAsync(redis, node, [Eval($"return {{ {string.Join(", ", calls)} }}")]);
     }
 
-    /// <summary>Deletes the keys in one atomic operation, which shows that none of their slots is left blocked.</summary>
-    public async Task DeleteAsync(RawRedis redis)
+    /// <summary>Deletes the keys in one atomic operation, and returns the words that reads show afterwards.</summary>
+    public async Task<string> DeleteAsync(RawRedis redis)
     {
         await redis.AskUntilAnsweredAsync(Eval("redis.call('del', unpack(KEYS))"), Cancel);
-        Assert.Equal("", await WordsAsync(redis, Reads));
+        return await WordsAsync(redis, Reads);
     }
 
     private static async Task<string> WordsAsync(RawRedis redis, string[][] reads)
