@@ -69,7 +69,10 @@ public sealed class Client : IApplication
         await stock.SetManyAsync([new("eggs", 12), new("milk", 3)]);
         Assert.Equal(10, await stock.IncrementAsync("eggs", -2));
         Assert.Equal(new CommandOutcome.Number(2), await store.CallAsync("HLEN", ["stock"]));
-        Assert.Equal(new CommandOutcome.Number(4), await store.EvaluateAsync("return redis.call('HINCRBY', KEYS[1], 'milk', 1)", ["stock"], []));
+        Assert.Equal(
+            new CommandOutcome.Number(4),
+            await store.EvaluateAsync("return redis.call('HINCRBY', KEYS[1], 'milk', 1)", ["stock"], [])
+        );
         var error = await Assert.ThrowsAsync<ToystoreException>(async () => await store.CallAsync("LPOP", ["stock"]));
         Assert.Equal("WrongType", $"{error.Reason}");
     }

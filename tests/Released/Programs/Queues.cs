@@ -5,7 +5,8 @@ using Run = System.Func<string, object[], System.Threading.Tasks.Task<object?>>;
 
 public sealed class Queues : ReleasedQueueTests.IApplication
 {
-    public async Task EnqueueAsync<T>(Run run, T job, string id) => await new Bridge(run).GetWorkQueue<T>("q").EnqueueAsync(job, new() { Id = id });
+    public async Task EnqueueAsync<T>(Run run, T job, string id) =>
+        await new Bridge(run).GetWorkQueue<T>("q").EnqueueAsync(job, new() { Id = id });
 
     public async Task<string> RejectNextAsync(Run run)
     {

@@ -14,7 +14,8 @@ public sealed class Values : ReleasedValuesTests.IApplication
         return await StoredAsync(store, "k");
     }
 
-    public async Task<T?> GetAsync<T>(StoredForm stored, JsonTypeInfo<T> type) => await (await StoreWithAsync("k", stored)).GetAsync("k", type);
+    public async Task<T?> GetAsync<T>(StoredForm stored, JsonTypeInfo<T> type) =>
+        await (await StoreWithAsync("k", stored)).GetAsync("k", type);
 
     public async Task<StoredForm> SetEntryAsync(byte[] bytes, DistributedCacheEntryOptions options)
     {
@@ -26,7 +27,11 @@ public sealed class Values : ReleasedValuesTests.IApplication
     public async Task<byte[]?> GetEntryAsync(StoredForm stored) => await CacheOn(await StoreWithAsync("cache:k", stored)).GetAsync("k");
 
     private static IDistributedCache CacheOn(IToystore store) =>
-        new ServiceCollection().AddSingleton(store).AddToystoreDistributedCache().BuildServiceProvider().GetRequiredService<IDistributedCache>();
+        new ServiceCollection()
+            .AddSingleton(store)
+            .AddToystoreDistributedCache()
+            .BuildServiceProvider()
+            .GetRequiredService<IDistributedCache>();
 
     private static async Task<IToystore> StoreWithAsync(string key, StoredForm stored)
     {

@@ -34,12 +34,15 @@ internal sealed class RealCluster : IAsyncDisposable
         var ports = shape.FirstPort is { } first ? Enumerable.Range(first, count) : FreePorts.Take(count);
         var nodes = ports
             .Chunk(RealNode.Ports)
-            .Select((own, i) => new RealNode($"n{i + 1:x}", shape.PlaceOf(i + 1), own, directory)
-            {
-                Token = shape.Token,
-                IsStandalone = shape.IsStandalone,
-                HasManyProcessors = shape.HasManyProcessors,
-            });
+            .Select(
+                (own, i) =>
+                    new RealNode($"n{i + 1:x}", shape.PlaceOf(i + 1), own, directory)
+                    {
+                        Token = shape.Token,
+                        IsStandalone = shape.IsStandalone,
+                        HasManyProcessors = shape.HasManyProcessors,
+                    }
+            );
         var cluster = new RealCluster(directory, Guid.NewGuid(), nodes);
         Directory.CreateDirectory(directory);
         File.WriteAllText(Path.Combine(directory, "cluster.json"), shape.ToJson(cluster.Id, cluster.Nodes));

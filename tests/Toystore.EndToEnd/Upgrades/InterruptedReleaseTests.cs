@@ -58,9 +58,8 @@ public sealed class InterruptedReleaseTests : KilledClusterTests
         // This build has run no write so far, so a vote that it recovers is one of the release.
         if (level >= ClusterLevel.OfBallots)
         {
-            Assert.Contains(
-                cluster.Nodes,
-                static node => node.Process.Text.Contains("Recovering an interrupted atomic operation", StringComparison.Ordinal)
+            Assert.Contains(cluster.Nodes, static node =>
+                node.Process.Text.Contains("Recovering an interrupted atomic operation", StringComparison.Ordinal)
             );
         }
 
@@ -128,8 +127,7 @@ public sealed class InterruptedReleaseTests : KilledClusterTests
 
             // Votes are open unless all clients happen to be between two steps.
             var acknowledged = new Acknowledgements(history.Remaining(), await steps.UntilEndedAsync());
-            if (
-                (await OpenTransaction.FindAsync(cluster, acknowledged.Steps)).Any(static open => open.Payer.Votes >= 2))
+            if ((await OpenTransaction.FindAsync(cluster, acknowledged.Steps)).Any(static open => open.Payer.Votes >= 2))
             {
                 acknowledged.Write(cluster);
                 await archive.WriteAsync(cluster.Folder);

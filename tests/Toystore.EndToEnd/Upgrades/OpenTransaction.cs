@@ -50,7 +50,7 @@ internal sealed record OpenTransaction(StepSequence Steps, OpenTransaction.Holde
             (true, (_, 1), _) => Upgrades.Interruption.OneCopy,
             (false, (1, 0), (1, 0)) => Upgrades.Interruption.OneVoteAcross,
             (false, (2, 0), (2, 0)) => Upgrades.Interruption.TwoVotesAcross,
-            (false, ( > 0, 0), (0, 0)) or (false, (0, 0), ( > 0, 0)) => Upgrades.Interruption.HalfVoted,
+            (false, (> 0, 0), (0, 0)) or (false, (0, 0), (> 0, 0)) => Upgrades.Interruption.HalfVoted,
             (false, (_, > 0), (_, 0)) or (false, (_, 0), (_, > 0)) => Upgrades.Interruption.HalfStored,
             _ => null,
         };

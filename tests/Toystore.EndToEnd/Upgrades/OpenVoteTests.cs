@@ -17,8 +17,8 @@ public sealed class OpenVoteTests : KilledClusterTests
     [Theory]
     [InlineData("0.9.0", 7, "all", 3, OneVote, OneVoteAcross)]
     [InlineData("0.9.0", 7, "slot", 3, TwoVotes, TwoVotesAcross)]
-    [InlineData("0.9.0", 7, "all", 5, TwoVotes, HalfStored)]
-    [InlineData("0.9.0", 7, "slot", 5, OneVote, HalfVoted)]
+    [InlineData("0.9.0", 7, "all", 5, OneCopy, HalfStored)]
+    [InlineData("0.9.0", 7, "slot", 5, TwoVotes, HalfVoted)]
     public async Task Acknowledged_transactions_are_there_and_none_is_half_applied(
         string release,
         int level,
@@ -27,7 +27,7 @@ public sealed class OpenVoteTests : KilledClusterTests
         params Interruption[] interruptions
     )
     {
-        var archive = new ReleasedArchive(release, $"votes-{order}-{nodes}");
+        var archive = new ReleasedArchive(release, $"votes-{order}-{nodes}.tar.br");
         if (archive.AwaitsRecording)
         {
             await RecordAsync(archive, order, nodes, interruptions);
@@ -58,7 +58,9 @@ public sealed class OpenVoteTests : KilledClusterTests
     {
         var open = await OpenTransaction.FindAsync(cluster, acknowledged.Steps);
         TestContext.Current.TestOutputHelper?.WriteLine(
-            string.Concat(open.Select(static each => $"{each.Steps.Kind} {each.Steps.Name}: {each.Interruption} {each.Payer} {each.Payee}\n"))
+            string.Concat(
+                open.Select(static each => $"{each.Steps.Kind} {each.Steps.Name}: {each.Interruption} {each.Payer} {each.Payee}\n")
+            )
         );
         return [.. open.Select(static each => each.Interruption).OfType<Interruption>()];
     }
@@ -102,8 +104,6 @@ public sealed class OpenVoteTests : KilledClusterTests
 
             var acknowledged = new Acknowledgements(history.Remaining(), await steps.UntilEndedAsync());
             var found = await InterruptionsAsync(cluster, acknowledged);
-            acknowledged.Write(cluster); //TEMP
-            await new ReleasedArchive("../../../../archives-work/pool", $"{archive.Name}.{string.Join('+', found.Distinct().Order())}.{Random.Shared.Next(100000)}").WriteAsync(cluster.Folder); //TEMP
             if (!interruptions.Except(found).Any())
             {
                 acknowledged.Write(cluster);

@@ -33,7 +33,7 @@ internal sealed record ReleasedArchive(string Release, string FileName)
     }
 
     /// <summary>Writes the files below a directory, but for RocksDB's logs of messages, which name this machine's paths.</summary>
-    /// <remarks>Brotli's window is large enough to find the records that the nodes share. With gzip, an archive is up to 14 times as large.</remarks>
+    /// <remarks>Brotli's window reaches the records that the nodes share. With gzip, an archive is up to 14 times as large.</remarks>
     public async Task WriteAsync(string directory)
     {
         using var plain = new MemoryStream();

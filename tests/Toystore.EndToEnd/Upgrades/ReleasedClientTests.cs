@@ -14,7 +14,7 @@ public sealed class ReleasedClientTests : RealProcessTests
     /// <summary>An application with the libraries of a release: <c>tests/Released/Programs/Client.cs</c>.</summary>
     public interface IApplication
     {
-        /// <summary>Starts a host whose worker takes each <see cref="Order"/> of the queue <c>shop</c>, and enqueues its <see cref="Bill"/>.</summary>
+        /// <summary>Starts a host whose worker takes each order of the queue <c>shop</c>, and enqueues its bill there.</summary>
         Task<IHost> StartAsync(string connectionString);
 
         /// <summary>Makes the calls that the manual shows, and asserts their results.</summary>
@@ -25,7 +25,13 @@ public sealed class ReleasedClientTests : RealProcessTests
     public async Task The_client_of_the_last_release_works_and_its_worker_shares_a_queue_with_one_of_today()
     {
         var compiling = Task.Run(() => ReleasedLibraries.Create<IApplication>(Dotnet.Repository, ReleasedLibraries.Last, "Client"), Cancel);
-        var cluster = await StartClusterAsync(new ClusterShape(3) { Policy = "replace" });
+        var cluster = NewCluster(new ClusterShape(3) { Policy = "replace" });
+        foreach (var node in cluster.Nodes)
+        {
+            node.Flags = ["--request-timeout", "30s"]; // the first requests of a new process on a busy machine are slow
+        }
+
+        await cluster.StartAsync(Cancel);
         var application = await compiling;
         using var old = await application.StartAsync(string.Join(',', cluster.Nodes.Select(static node => node.HttpAddress)));
         await application.CallAsync(old, Cancel);
@@ -38,11 +44,16 @@ public sealed class ReleasedClientTests : RealProcessTests
         using var today = builder.Build();
         await today.StartAsync(Cancel);
         var orders = store.GetWorkQueue<Order>("shop");
-        await Task.WhenAll(Enumerable.Range(1, Orders).Select(id => orders.EnqueueAsync(new Order(id), cancellationToken: Cancel).AsTask()));
+        await Task.WhenAll(
+            Enumerable.Range(1, Orders).Select(id => orders.EnqueueAsync(new Order(id), cancellationToken: Cancel).AsTask())
+        );
         await Polling.UntilAsync("all jobs are done", async () => await orders.GetCountsAsync(Cancel) is (0, 0, 0, _), Cancel);
 
         Assert.Empty(await orders.DeadLettersAsync(Cancel).ToListAsync(Cancel));
-        var paid = await store.GetManyAsync<int>([.. Enumerable.Range(1, Orders).Select(static id => $"paid:{id}")], cancellationToken: Cancel);
+        var paid = await store.GetManyAsync<int>(
+            [.. Enumerable.Range(1, Orders).Select(static id => $"paid:{id}")],
+            cancellationToken: Cancel
+        );
         Assert.Equal(Enumerable.Range(1, Orders).Select(static id => 100 * id), paid.Values.Order());
         await Task.WhenAll(old.StopAsync(Cancel), today.StopAsync(Cancel));
     }

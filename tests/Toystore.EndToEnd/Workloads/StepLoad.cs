@@ -20,8 +20,7 @@ internal sealed class StepLoad
 
     /// <summary>Starts a client for each kind. It keeps its keys in one slot, or spreads them over several.</summary>
     public StepLoad(IReadOnlyList<RealNode> nodes, IEnumerable<(StepKind Kind, bool IsOneSlot)> clients) =>
-        _clients =
-        [
+        _clients = [
             .. clients.Select(
                 (client, number) =>
                     Task.Factory.StartNew(

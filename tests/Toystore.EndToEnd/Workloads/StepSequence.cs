@@ -4,7 +4,7 @@ using Toystore.EndToEnd.Redis;
 
 namespace Toystore.EndToEnd.Workloads;
 
-/// <summary>What each step of a sequence does. The archives in <c>tests/Released</c> name these, so add a kind instead of changing one.</summary>
+/// <summary>What each step of a sequence does. Archives of releases name these, so add a kind instead of changing one.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<StepKind>))]
 internal enum StepKind
 {
@@ -62,9 +62,18 @@ internal sealed record StepSequence(StepKind Kind, string Name)
     private string[][] Reads =>
         Kind switch
         {
-            StepKind.Increments => [["GET", Name]],
-            StepKind.PushesAndPops => [["LRANGE", Name, "0", "-1"]],
-            StepKind.Transfers => [["MGET", Payer, Payee, $"{Name}/transfers"]],
+            StepKind.Increments =>
+            [
+                ["GET", Name],
+            ],
+            StepKind.PushesAndPops =>
+            [
+                ["LRANGE", Name, "0", "-1"],
+            ],
+            StepKind.Transfers =>
+            [
+                ["MGET", Payer, Payee, $"{Name}/transfers"],
+            ],
             StepKind.BookedTransfers or StepKind.ScriptedTransfers =>
             [
                 ["MGET", Payer, Payee, $"{Name}/odd"],
@@ -83,9 +92,19 @@ internal sealed record StepSequence(StepKind Kind, string Name)
         var step = Acknowledged + 1;
         return Kind switch
         {
-            StepKind.Increments => [["INCR", Name]],
+            StepKind.Increments =>
+            [
+                ["INCR", Name],
+            ],
             StepKind.PushesAndPops => [step % 2 == 1 ? ["RPUSH", Name, $"{step - 1}", $"{step}"] : ["LPOP", Name]],
-            StepKind.Transfers => [["MULTI"], ["DECR", Payer], ["INCR", Payee], ["INCR", $"{Name}/transfers"], ["EXEC"]],
+            StepKind.Transfers =>
+            [
+                ["MULTI"],
+                ["DECR", Payer],
+                ["INCR", Payee],
+                ["INCR", $"{Name}/transfers"],
+                ["EXEC"],
+            ],
             StepKind.BookedTransfers =>
             [
                 ["MULTI"],

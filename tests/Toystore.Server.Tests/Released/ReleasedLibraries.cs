@@ -51,7 +51,9 @@ internal sealed class ReleasedLibraries : AssemblyLoadContext
     {
         var folder = Path.Combine(repository, "tests", "Released");
         var source = Path.Combine(folder, "Programs", $"{program}.cs");
-        var type = Programs.GetOrAdd((release, program), _ => new(() => new ReleasedLibraries(Path.Combine(folder, release)).Compile(source)));
+        var type = Programs.GetOrAdd((release, program), _ =>
+            new(() => new ReleasedLibraries(Path.Combine(folder, release)).Compile(source))
+        );
         return (T)Activator.CreateInstance(type.Value)!;
     }
 

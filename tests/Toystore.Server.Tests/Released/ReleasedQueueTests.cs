@@ -51,7 +51,10 @@ public sealed class ReleasedQueueTests
         Assert.True(await queue.RetryDeadLetterAsync("dead", Cancel));
         time.Advance(TimeSpan.FromMinutes(1));
         using var host = await new QueueHost(store).On<string>().StartAsync();
-        Assert.Equal(["dead", "leased", "ready"], ((string[])[await host.NextAsync(), await host.NextAsync(), await host.NextAsync()]).Order());
+        Assert.Equal(
+            ["dead", "leased", "ready"],
+            ((string[])[await host.NextAsync(), await host.NextAsync(), await host.NextAsync()]).Order()
+        );
     }
 
     [Fact]

@@ -134,7 +134,11 @@ public sealed class ReleasedValuesTests
     private static JsonTypeInfo<T> TypeOf<T>(JsonSerializerOptions options) => (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
 
     private static IDistributedCache CacheOn(IToystore store) =>
-        new ServiceCollection().AddSingleton(store).AddToystoreDistributedCache().BuildServiceProvider().GetRequiredService<IDistributedCache>();
+        new ServiceCollection()
+            .AddSingleton(store)
+            .AddToystoreDistributedCache()
+            .BuildServiceProvider()
+            .GetRequiredService<IDistributedCache>();
 
     private static async Task<InMemoryToystore> StoreWithAsync(string key, StoredForm stored)
     {
