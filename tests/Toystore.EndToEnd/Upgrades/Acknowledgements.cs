@@ -19,7 +19,7 @@ internal sealed record Acknowledgements(IReadOnlyDictionary<string, string[]> Va
 
     public void Write(RealCluster cluster) => File.WriteAllText(Path.Combine(cluster.Folder, FileName), JsonSerializer.Serialize(this));
 
-    /// <summary>Reads the keys that were written over HTTP through a node, from <paramref name="r"/> copies; null for the default.</summary>
+    /// <summary>Reads the keys that were written over HTTP through a node, from so many copies; null for the default.</summary>
     public Task CheckValuesAsync(RealNode node, int? r)
     {
         Assert.NotEmpty(Values);
@@ -37,7 +37,7 @@ internal sealed record Acknowledgements(IReadOnlyDictionary<string, string[]> Va
         return Copies.CheckAsync(node, history, r);
     }
 
-    /// <summary>Returns how many steps of each sequence plain reads show through a node. Fails if a step is lost, or half applied.</summary>
+    /// <summary>Returns how many steps of each sequence plain reads show. Fails if a step is lost, or half applied.</summary>
     public Task<int[]> ReadStepsAsync(RealNode node) => ForEachAsync(node, (steps, redis) => steps.ReadAsync(redis, node));
 
     /// <summary>Does the same as <see cref="ReadStepsAsync"/> with one atomic operation for each sequence.</summary>

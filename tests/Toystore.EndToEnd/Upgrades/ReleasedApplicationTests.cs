@@ -7,7 +7,7 @@ using Toystore.Node;
 
 namespace Toystore.EndToEnd.Upgrades;
 
-/// <summary>An application that embeds a node, and whose packages are updated. Its run <c>old</c> has left the archived directory.</summary>
+/// <summary>An application that embeds a node, and whose packages are updated. Its run <c>old</c> wrote the archive.</summary>
 public sealed class ReleasedApplicationTests : RealProcessTests
 {
     private const string Peer = "127.0.0.1:11999"; // part of the stored topology
@@ -15,12 +15,12 @@ public sealed class ReleasedApplicationTests : RealProcessTests
     private string DataDirectory => Path.Combine(Root, "data");
 
     [Theory]
-    [InlineData("5999143", 1)]
-    [InlineData("056d2e3", 5)]
-    [InlineData("f0b1760", 6)]
-    [InlineData("cecd115", 7)]
-    [InlineData("0.9.0", 7)]
-    public async Task An_application_runs_on_its_old_directory_from_its_first_call_on(string release, int level)
+    [InlineData("5999143", 1, "siblings")]
+    [InlineData("056d2e3", 5, "siblings")]
+    [InlineData("f0b1760", 6, "siblings")]
+    [InlineData("cecd115", 7, "siblings")]
+    [InlineData("0.9.0", 7, "siblings")]
+    public async Task An_application_runs_on_its_old_directory_from_its_first_call_on(string release, int level, string defaultPolicy)
     {
         var archive = new ReleasedArchive(release, "application.tar.br");
         if (archive.AwaitsRecording)
@@ -36,7 +36,7 @@ public sealed class ReleasedApplicationTests : RealProcessTests
 
         Assert.Equal(("old", "2"), await RunAsync("updated"));
         Assert.Equal(ClusterLevel.Newest, RealNode.LevelOf(DataDirectory));
-        Assert.Equal(("old, updated", "3"), await RunAsync("again"));
+        Assert.Equal((defaultPolicy == "siblings" ? "old, updated" : "updated", "3"), await RunAsync("again"));
     }
 
     private static string TextOf(Value value) => Encoding.UTF8.GetString(value.Bytes.Span);
