@@ -5,7 +5,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
-using Toystore.Node;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;

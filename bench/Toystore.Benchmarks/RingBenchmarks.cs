@@ -54,7 +54,7 @@ public class RingBenchmarks
     }
 
     [Benchmark]
-    public object Build() => new(_topology);
+    public object Build() => new Ring(_topology);
 
     [Benchmark]
     public bool Decode() => TopologyCodec.TryDecode(_encoded, out _);

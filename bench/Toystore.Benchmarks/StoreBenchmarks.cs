@@ -52,8 +52,7 @@ public class StoreBenchmarks
     public async ValueTask PutOs() => await _store.WriteAsync(new StoreBatch().Put(Next(), _value), Durability.Os, default);
 
     [Benchmark]
-    public async ValueTask PutFsync() =>
-        await _store.WriteAsync(new StoreBatch().Put(Next(), _value), Durability.Fsync, default);
+    public async ValueTask PutFsync() => await _store.WriteAsync(new StoreBatch().Put(Next(), _value), Durability.Fsync, default);
 
     [Benchmark(OperationsPerInvoke = BatchKeys)]
     public async ValueTask PutBatchFsync()

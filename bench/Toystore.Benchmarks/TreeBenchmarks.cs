@@ -84,5 +84,5 @@ public class TreeBenchmarks
 
     /// <summary>Trees of an empty node; the column of allocated bytes is what they hold.</summary>
     [Benchmark]
-    public object EmptyTrees() => new(isStoreEmpty: true);
+    public object EmptyTrees() => new SlotTrees(isStoreEmpty: true);
 }

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text;
 using Toystore.Cli.Serve;
-using Toystore.Client;
 using Toystore.Core;
 
 namespace Toystore.Cli;
@@ -63,7 +62,9 @@ internal sealed class KeyArgument
         var text = TextFile.Require(result.Tokens[0].Value, "KEY", "Write it percent-encoded, with --encoded: caf%E9.");
         if (encoded)
         {
-            var ascii = string.Concat(text.EnumerateRunes().Select(static rune => rune.IsAscii ? $"{rune}" : Uri.EscapeDataString($"{rune}")));
+            var ascii = string.Concat(
+                text.EnumerateRunes().Select(static rune => rune.IsAscii ? $"{rune}" : Uri.EscapeDataString($"{rune}"))
+            );
             return PercentEncoding.TryDecodeKey(ascii, out var decoded, out _)
                 ? decoded
                 : throw new UsageException(

@@ -18,5 +18,7 @@ internal static class KeyPath
     /// merges slashes, others cut at <c>;</c> or drop final dots, and all resolve <c>..</c>. The node's own web server refuses <c>%00</c>.
     /// </remarks>
     public static string Target(string root, string parameter, ReadOnlySpan<byte> name) =>
-        name.ContainsAnyExcept(KeptInPaths) || name.EndsWith("."u8) ? $"{root}?{parameter}={PercentEncoding.Encode(name)}" : root + PercentEncoding.Encode(name);
+        name.ContainsAnyExcept(KeptInPaths) || name.EndsWith("."u8)
+            ? $"{root}?{parameter}={PercentEncoding.Encode(name)}"
+            : root + PercentEncoding.Encode(name);
 }

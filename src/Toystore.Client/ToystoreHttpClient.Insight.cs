@@ -34,7 +34,8 @@ public sealed partial class ToystoreHttpClient
             return report.Done;
         }
 
-        HttpRequestMessage RequestTo(Uri node) => Requests.Events(node, $"/v1/cluster/big?limit={rows}&prefix={PercentEncoding.Encode(prefix)}");
+        HttpRequestMessage RequestTo(Uri node) =>
+            Requests.Events(node, $"/v1/cluster/big?limit={rows}&prefix={PercentEncoding.Encode(prefix)}");
 
         // A ping is an empty object.
         static BigReport? ReadEvent(ReadOnlySpan<byte> json) =>

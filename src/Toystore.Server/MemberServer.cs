@@ -10,7 +10,6 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Toystore.Node;
 using Toystore.Node.Peers;
-using Toystore.Server.Console;
 using Toystore.Server.Http;
 using Toystore.Settings;
 using Endpoint = Toystore.Core.Placement.Endpoint;

@@ -10,7 +10,6 @@ using Microsoft.Extensions.Options;
 using Toystore.Node;
 using Toystore.Node.Peers;
 using Toystore.Server.Access;
-using Toystore.Server.Console;
 using Toystore.Server.Http;
 
 namespace Toystore.Server;

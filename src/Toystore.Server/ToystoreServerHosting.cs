@@ -1,9 +1,7 @@
-using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Toystore;
 using Toystore.Server;
-using Toystore.Server.Console;
 using Toystore.Server.Http;
 
 #pragma warning disable IDE0130 // where applications find what can be added without knowing of a namespace

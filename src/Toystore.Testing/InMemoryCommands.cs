@@ -80,8 +80,7 @@ internal sealed class InMemoryCommands(InMemoryToystore store) : ICommandRunner
         }
 
         var options = Commands.Streams.ReadOptions.Of(request);
-        return KeysOf(request)
-            .Min(stream => ReadCommands.ReadyIn(Run(ReadCommands.ToAskReadiness(request, options, stream))));
+        return KeysOf(request).Min(stream => ReadCommands.ReadyIn(Run(ReadCommands.ToAskReadiness(request, options, stream))));
     }
 
     private Reply Run(Words request) => Run([request], keys => keys.Run(request));

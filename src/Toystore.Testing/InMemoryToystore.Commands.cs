@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Toystore.Core;
 
 namespace Toystore;
 

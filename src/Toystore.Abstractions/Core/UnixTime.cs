@@ -2,7 +2,7 @@ namespace Toystore.Core;
 
 /// <summary>
 /// A moment on the wall clock: milliseconds since 1970-01-01 UTC. For expiry, and for the physical part of
-/// <see cref="Versions.HybridTime"/>; never for measuring how long something took.
+/// <c>HybridTime</c>; never for measuring how long something took.
 /// </summary>
 internal readonly record struct UnixTime(long Milliseconds) : IComparable<UnixTime>
 {

@@ -1,4 +1,3 @@
-using Toystore.Client;
 using Toystore.Core;
 
 namespace Toystore.Cli.Moving;

@@ -99,7 +99,12 @@ internal enum ExchangeManner : byte
 /// <param name="MessageItems">The number of leaves listed, and of records sent, asked for or read, for one message: urgent requests wait
 /// behind them. Default 64.</param>
 /// <param name="ContainerBytes">The bytes of containers sent and received after which the exchange ends. Default 8 MiB.</param>
-internal sealed record ExchangeLimits(int SlotsMax = 1024, int MessageBytes = 64 << 10, int MessageItems = 64, long ContainerBytes = 8 << 20);
+internal sealed record ExchangeLimits(
+    int SlotsMax = 1024,
+    int MessageBytes = 64 << 10,
+    int MessageItems = 64,
+    long ContainerBytes = 8 << 20
+);
 
 /// <summary>The result of an exchange for one slot.</summary>
 internal enum SlotVerdict : byte

@@ -1,5 +1,3 @@
-using Toystore.Core.Healing;
-
 namespace Toystore.Core.Placement;
 
 /// <summary>

@@ -194,4 +194,12 @@ internal sealed record MovePlan
 /// <param name="Lost">The number of copies that it will give away.</param>
 /// <param name="BytesGained">The size of <paramref name="Gained"/> in bytes.</param>
 /// <param name="BytesLost">The size of <paramref name="Lost"/> in bytes.</param>
-internal readonly record struct MemberPlan(NodeId Id, int CopiesNow, int CopiesThen, int Gained, int Lost, long BytesGained, long BytesLost);
+internal readonly record struct MemberPlan(
+    NodeId Id,
+    int CopiesNow,
+    int CopiesThen,
+    int Gained,
+    int Lost,
+    long BytesGained,
+    long BytesLost
+);

@@ -63,11 +63,11 @@ internal sealed class Sibling
     /// <summary>The bytes of the value. Not copied.</summary>
     public ReadOnlyMemory<byte> Value { get; }
 
-    /// <summary>The media type that the writer gave, at most <see cref="ContentTypeBytesMax"/> bytes; null if none.</summary>
+    /// <summary>The media type that the writer gave, at most <see cref="RequestRules.ContentTypeBytesMax"/> bytes; null if none.</summary>
     public string? ContentType { get; }
 
     /// <summary>
-    /// The encoding of the bytes, as HTTP names it (<c>gzip</c>): at most <see cref="ContentEncodingBytesMax"/> ASCII characters; null if
+    /// The encoding of the bytes, as HTTP names it (<c>gzip</c>): at most <see cref="RequestRules.ContentEncodingBytesMax"/> ASCII characters; null if
     /// they are not encoded.
     /// </summary>
     public string? ContentEncoding

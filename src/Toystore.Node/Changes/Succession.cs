@@ -1,4 +1,3 @@
-using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;

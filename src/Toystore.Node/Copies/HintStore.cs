@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Toystore.Core;
-using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Runtime;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Storage;
 

@@ -1,4 +1,3 @@
-using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 
 namespace Toystore.Node.Copies;

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Toystore.Core;
-using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Core.Voting;

@@ -1,7 +1,6 @@
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Toystore.Core;
-using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Node.Copies;
 using Toystore.Node.Eviction;

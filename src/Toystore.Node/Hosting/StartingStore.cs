@@ -11,7 +11,8 @@ namespace Toystore.Node;
 /// <param name="timeout">The timeout of a read or write that names none.</param>
 /// <param name="time">The clock.</param>
 /// <param name="start">Starts the node, unless its host does. That time does not count towards a timeout.</param>
-internal sealed class StartingStore(ToystoreNode node, TimeSpan timeout, TimeProvider time, Func<CancellationToken, Task> start) : IPartialStore
+internal sealed class StartingStore(ToystoreNode node, TimeSpan timeout, TimeProvider time, Func<CancellationToken, Task> start)
+    : IPartialStore
 {
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan TimeoutMin = TimeSpan.FromMilliseconds(1);

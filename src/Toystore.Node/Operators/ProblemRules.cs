@@ -101,8 +101,11 @@ internal static class ProblemRules
         select new ClusterProblem(
             ClusterProblem.SlowDisk,
             [member.Id],
-            (isStillSlow ? $"The disk of {member.Id} is slow: a write takes {Figures.Duration(seconds)}." : $"The disk of {member.Id} was slow.")
-                + (member.Node!.IsComingBack ? " Other nodes lead its slots until it has been fast for a while." : ""),
+            (
+                isStillSlow
+                    ? $"The disk of {member.Id} is slow: a write takes {Figures.Duration(seconds)}."
+                    : $"The disk of {member.Id} was slow."
+            ) + (member.Node!.IsComingBack ? " Other nodes lead its slots until it has been fast for a while." : ""),
             "Check the disk's latency and its I/O limits, or replace it. The node recovers without a restart."
         );
 
@@ -119,7 +122,11 @@ internal static class ProblemRules
             ClusterProblem.ExpiringCertificate,
             nodes,
             $"The certificate in --{alike.Key.Setting} of {string.Join(", ", nodes)} "
-                + (seconds > 0 ? $"expires in {Figures.Duration(seconds)}. New connections will then fail." : "has expired. New connections fail."),
+                + (
+                    seconds > 0
+                        ? $"expires in {Figures.Duration(seconds)}. New connections will then fail."
+                        : "has expired. New connections fail."
+                ),
             alike.Key.Setting.EndsWith("-ca", StringComparison.Ordinal)
                 ? "Add a new authority to that file, and then replace the certificates that the old one issued. No restart is needed."
                 : "Renew it (with `toystore certificates renew` if Toystore made it), and replace the file. No restart is needed."

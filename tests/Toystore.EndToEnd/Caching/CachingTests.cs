@@ -2,7 +2,6 @@ using System.Net;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.DependencyInjection;
-using Toystore.Caching;
 using Toystore.Client;
 using Toystore.EndToEnd.Processes;
 

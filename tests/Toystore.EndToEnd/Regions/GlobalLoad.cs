@@ -108,7 +108,12 @@ internal sealed class GlobalLoad : IAsyncDisposable
 
         async Task CountAsync()
         {
-            if (await store.UpdateAsync($"{prefix}/counter", new Update.Add(1), null, _ending.Token) is WriteOutcome.Done { Update.Value: { } number })
+            if (
+                await store.UpdateAsync($"{prefix}/counter", new Update.Add(1), null, _ending.Token) is WriteOutcome.Done
+                {
+                    Update.Value: { } number
+                }
+            )
             {
                 _numbers.Enqueue(TextOf(number));
             }

@@ -1,6 +1,5 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Node;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Simulation.Histories;

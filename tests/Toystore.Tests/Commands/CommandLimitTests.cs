@@ -2,7 +2,6 @@ using System.Text.RegularExpressions;
 using Toystore.Commands;
 using Toystore.Commands.Streams;
 using Toystore.Core;
-using Toystore.Node;
 using Toystore.Node.Runtime;
 using Toystore.Tests.Node.Collections;
 

@@ -9,7 +9,11 @@ public sealed partial class TidyTests
 
     [Fact]
     public void The_core_does_no_io_waits_for_nothing_and_logs_nothing() =>
-        NoLine(["src/Toystore.Core", "src/Toystore.Abstractions/Core"], OutsideWorld(), "Core is told what happened and says what to do: no I/O, tasks, clocks or loggers");
+        NoLine(
+            ["src/Toystore.Core", "src/Toystore.Abstractions/Core"],
+            OutsideWorld(),
+            "Core is told what happened and says what to do: no I/O, tasks, clocks or loggers"
+        );
 
     [Fact]
     public void The_core_has_no_packages() =>

@@ -1,6 +1,5 @@
 using Toystore.Core;
 using Toystore.Core.Bytes;
-using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 

@@ -248,7 +248,7 @@ internal static class OutcomeCodec
             case ReadOverloaded:
                 return new Toystore.ReadOutcome.Overloaded(TimeSpan.FromTicks(from.I64()));
             case ReadOfCollection:
-                return new Toystore.ReadOutcome.Invalid(Presentation.HoldsCollection);
+                return new Toystore.ReadOutcome.Invalid(RequestRules.HoldsCollection);
             case ReadInvalid:
                 return new Toystore.ReadOutcome.Invalid(from.Text());
             default:
@@ -331,7 +331,7 @@ internal static class OutcomeCodec
             case UnknownWithContext:
                 return new Toystore.WriteOutcome.Unknown(from.I32(), from.I32(), from.Text()) { Context = Context(ref from) };
             case WriteToCollection:
-                return new Toystore.WriteOutcome.Invalid(Presentation.HoldsCollection);
+                return new Toystore.WriteOutcome.Invalid(RequestRules.HoldsCollection);
             case WriteInvalid:
                 return new Toystore.WriteOutcome.Invalid(from.Text());
             default:

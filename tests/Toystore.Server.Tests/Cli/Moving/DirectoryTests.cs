@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Toystore.Cli;
-using Toystore.Client;
 using Toystore.Tests.Client;
 
 namespace Toystore.Tests.Cli.Moving;

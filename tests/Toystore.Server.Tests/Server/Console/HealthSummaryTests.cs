@@ -10,11 +10,7 @@ public sealed class HealthSummaryTests
     [Theory]
     [InlineData("dead", "The queue mail of database 2 has 1 dead letter.", "queues/dead?name=mail&db=2")]
     [InlineData("stranded", "The queue mail of database 2 has 3 jobs of Refund that no host can run.", "queues/queue?name=mail&db=2")]
-    [InlineData(
-        "unattended",
-        "The queue mail of database 2 has no host, and a job has waited for 2 min.",
-        "queues/queue?name=mail&db=2"
-    )]
+    [InlineData("unattended", "The queue mail of database 2 has no host, and a job has waited for 2 min.", "queues/queue?name=mail&db=2")]
     [InlineData("behind", "The queue mail of database 2 is behind: a job has waited for 10 min.", "queues/queue?name=mail&db=2")]
     [InlineData("paused", "The queue mail of database 2 is paused.", "queues/queue?name=mail&db=2")]
     public void All_is_not_well_beside_a_queue_that_needs_attention(string trouble, string text, string page)

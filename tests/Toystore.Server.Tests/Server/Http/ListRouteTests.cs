@@ -38,7 +38,9 @@ public sealed class ListRouteTests
         door.Store.NextList = new ListOutcome.Page([], last);
         var next = (await door.Get("/v1/keys")).Json.GetProperty("next").GetString()!;
         Assert.True(PercentEncoding.TryDecodeKey(next, out var decoded, out _));
-        foreach (var after in (string[])[next, Uri.EscapeDataString(next), HttpUtility.UrlEncode(next), PercentEncoding.Encode(decoded.Span)])
+        foreach (
+            var after in (string[])[next, Uri.EscapeDataString(next), HttpUtility.UrlEncode(next), PercentEncoding.Encode(decoded.Span)]
+        )
         {
             Assert.Equal(200, (await door.Get("/v1/keys?after=" + after)).Status);
             Assert.Equal(last, door.Store.LastList!.After);

@@ -1,6 +1,5 @@
 using Toystore.Core;
 using Toystore.Core.Agreement;
-using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Node.Changes;
 using Toystore.Node.Copies;

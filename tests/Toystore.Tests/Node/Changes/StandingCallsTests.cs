@@ -2,7 +2,6 @@ using System.Buffers;
 using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
-using Toystore.Node;
 using Toystore.Node.Changes;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers;

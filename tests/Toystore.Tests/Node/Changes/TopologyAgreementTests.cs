@@ -1,4 +1,3 @@
-using Toystore.Node;
 using Toystore.Node.Changes;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;

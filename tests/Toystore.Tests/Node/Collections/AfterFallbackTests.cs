@@ -1,6 +1,5 @@
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node;
 using Toystore.Node.Collections;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;

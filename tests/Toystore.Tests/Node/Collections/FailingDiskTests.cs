@@ -1,4 +1,3 @@
-using Toystore.Node;
 using Toystore.Node.Collections;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;

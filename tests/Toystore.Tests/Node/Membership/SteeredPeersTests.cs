@@ -1,7 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Membership;
 using Toystore.Core.Placement;
-using Toystore.Node;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;

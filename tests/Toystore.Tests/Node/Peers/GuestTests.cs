@@ -4,7 +4,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Toystore.Core;
 using Toystore.Core.Agreement;
 using Toystore.Core.Placement;
-using Toystore.Node;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;

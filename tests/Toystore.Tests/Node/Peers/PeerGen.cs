@@ -115,7 +115,7 @@ internal static class PeerGen
         Gen.Select(Gen.Int, Gen.Int, Text, Gen.Bool, (needed, got, detail, isTransient) =>
             (ReadOutcome)new ReadOutcome.Unavailable(needed, got, detail) { IsTransient = isTransient }
         ),
-        Gen.Const<ReadOutcome>(new ReadOutcome.Invalid(Presentation.HoldsCollection)),
+        Gen.Const<ReadOutcome>(new ReadOutcome.Invalid(RequestRules.HoldsCollection)),
         Span.Select(after => (ReadOutcome)new ReadOutcome.Overloaded(after)),
         Text.Select(problem => (ReadOutcome)new ReadOutcome.Invalid(problem))
     );
@@ -149,7 +149,7 @@ internal static class PeerGen
         Gen.Select(Gen.Enum<NotDoneReason>(), Text, Gen.Enum<RefusalCode>(), Gen.Bool, (reason, detail, code, isTransient) =>
             (WriteOutcome)new WriteOutcome.NotDone(reason, detail) { Code = code, IsTransient = isTransient }
         ),
-        Gen.Const<WriteOutcome>(new WriteOutcome.Invalid(Presentation.HoldsCollection)),
+        Gen.Const<WriteOutcome>(new WriteOutcome.Invalid(RequestRules.HoldsCollection)),
         Gen.Select(Gen.Int, Gen.Int, Text, (needed, got, detail) => (WriteOutcome)new WriteOutcome.Unknown(needed, got, detail)),
         Text.Select(problem => (WriteOutcome)new WriteOutcome.Invalid(problem))
     );

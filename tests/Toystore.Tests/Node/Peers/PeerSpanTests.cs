@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Diagnostics;
-using Toystore.Node;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;

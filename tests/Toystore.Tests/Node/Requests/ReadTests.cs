@@ -1,5 +1,4 @@
 using Toystore.Core.Quorum;
-using Toystore.Node;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;

@@ -2,7 +2,6 @@ using System.Text;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
-using Toystore.Node;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;

@@ -1,9 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Toystore.Core;
-using Toystore.Core.Healing;
 using Toystore.Core.Placement;
-using Toystore.Node;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;

@@ -1,6 +1,5 @@
 using Toystore.Core;
 using Toystore.Core.Versions;
-using Toystore.Node;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;

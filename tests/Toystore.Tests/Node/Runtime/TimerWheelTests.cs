@@ -1,4 +1,3 @@
-using Toystore.Node;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Tests.Node.Runtime;

@@ -1,5 +1,4 @@
 using Toystore.Core;
-using Toystore.Node;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Storage;

@@ -1,7 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Voting;
-using Toystore.Node;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
