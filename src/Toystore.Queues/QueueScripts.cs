@@ -13,7 +13,8 @@ internal static class QueueScripts
     public const string IsFull = ToystoreException.QueueIsFull;
 
     /// <summary>The first line of every script, with the constants that C# uses too.</summary>
-    public const string Constants = $"local skewMilliseconds, queueIsFull = {ClockSteps.SkewMilliseconds}, '{IsFull}'";
+    public const string Constants =
+        $"local skewMilliseconds, queueIsFull, cutMark = {ClockSteps.SkewMilliseconds}, '{IsFull}', '{ErrorText.CutMark}'";
 
     /// <summary>Adds a job.</summary>
     public static readonly QueueScript Enqueue = new("enqueue.lua");

@@ -12,7 +12,7 @@ internal static class Figures
     {
         var size = bytes;
         var unit = 0;
-        for (; size >= 1000 && unit < Units.Length - 1; size /= 1024)
+        for (; size >= 1024 && unit < Units.Length - 1; size /= 1024)
         {
             unit++;
         }

@@ -47,13 +47,14 @@ internal readonly record struct Form(Key Key, Value Value, string? Problem)
             var end = body.IndexOf((byte)'&');
             var field = end < 0 ? body : body[..end];
             body = end < 0 ? default : body[(end + 1)..];
-            if (field.StartsWith("key="u8))
+            if (field.StartsWith("key="u8) && !TryDecode(field[4..], out key))
             {
-                key = Decode(field[4..]);
+                return new Form { Problem = "The field 'key' is not form-encoded." };
             }
-            else if (field.StartsWith("value="u8))
+
+            if (field.StartsWith("value="u8) && !TryDecode(field[6..], out value))
             {
-                value = Decode(field[6..]);
+                return new Form { Problem = "The field 'value' is not form-encoded." };
             }
         }
 
@@ -107,5 +108,10 @@ internal readonly record struct Form(Key Key, Value Value, string? Problem)
         : value is null ? new Form { Problem = "The form must have a field 'value'." }
         : new Form(name, new Value(value, contentType), null);
 
-    private static byte[] Decode(ReadOnlySpan<byte> field) => WebUtility.UrlDecodeToBytes(field.ToArray(), 0, field.Length);
+    // The decoder keeps a percent sign that begins no escape, which makes the result too long.
+    private static bool TryDecode(ReadOnlySpan<byte> field, out byte[] bytes)
+    {
+        bytes = WebUtility.UrlDecodeToBytes(field.ToArray(), 0, field.Length);
+        return bytes.Length == field.Length - (2 * field.Count((byte)'%'));
+    }
 }

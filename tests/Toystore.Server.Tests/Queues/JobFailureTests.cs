@@ -110,6 +110,16 @@ public sealed class JobFailureTests
     }
 
     [Fact]
+    public async Task A_stored_detail_of_an_earlier_error_is_not_shown()
+    {
+        await FailAsync(_queue, "job");
+        await _store.CallAsync("HSET", ["queue:{q}:errors", "job", "an earlier error"], Cancel);
+
+        var letter = await _queue.DeadLettersAsync(Cancel).SingleAsync(Cancel);
+        Assert.EndsWith("é [cut]", letter.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_settlement_succeeds_when_the_detail_of_its_error_cannot_be_stored()
     {
         var queue = new InMemoryToystore(_time) { CollectionBytesMax = 20_000 }.GetWorkQueue<string>("q");

@@ -23,4 +23,10 @@ local function noteError(id, state, problem, detail)
   call('HSET', errors, id, detail)
 end
 
-local function errorOf(id, state) return state.hasDetail and call('HGET', errors, id) or state.error or '' end
+-- A stored job may have the detail of an earlier error, since workers of 0.8.0 replaced only the beginning. `cutMark` is a constant of
+-- QueueScripts.cs.
+local function errorOf(id, state)
+  local brief, detail = state.error or '', state.hasDetail and call('HGET', errors, id)
+  local length = #brief - #cutMark
+  return detail and length > 0 and string.sub(detail, 1, length) == string.sub(brief, 1, length) and detail or brief
+end
