@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Toystore;
 using Toystore.Server;
-using Toystore.Server.Http;
 
 #pragma warning disable IDE0130 // where applications find what can be added without knowing of a namespace
 namespace Microsoft.Extensions.DependencyInjection;
