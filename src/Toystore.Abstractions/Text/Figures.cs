@@ -35,20 +35,17 @@ internal static class Figures
         shown == all ? Count(all, one) : $"{Count(skipped + 1)} to {Count(skipped + shown)} of {Count(all, one)}";
 
     /// <summary>Returns a number of seconds as text, like <c>1.2 ms</c>, <c>45 s</c> or <c>3 h 20 min</c>.</summary>
-    public static string Duration(double seconds)
-    {
-        var time = TimeSpan.FromSeconds(Math.Clamp(seconds, 0, 1e9));
-        return seconds switch
+    public static string Duration(double seconds) =>
+        seconds switch
         {
             <= 0 => "0 s",
             < 0.001 => $"{Round(seconds * 1e6)} µs",
             < 1 => $"{Round(seconds * 1e3)} ms",
             < 60 => $"{Round(seconds)} s",
-            < 3600 => Pair(time.Minutes, "min", time.Seconds, "s"),
-            < 86_400 => Pair(time.Hours, "h", time.Minutes, "min"),
-            _ => Pair(time.Days, "d", time.Hours, "h"),
+            < 3600 - 30 => Pair(seconds, 60, "min", "s"),
+            < 86_400 - 30 => Pair(seconds / 60, 60, "h", "min"),
+            _ => Pair(Math.Min(seconds, 1e9) / 3600, 24, "d", "h"),
         };
-    }
 
     /// <summary>Returns a measured latency as a <see cref="Duration"/>; a dash for zero, which means that nothing was measured.</summary>
     public static string Brief(double seconds) => seconds == 0 ? "–" : Duration(seconds);
@@ -56,8 +53,11 @@ internal static class Figures
     /// <summary>Returns a <see cref="Duration"/> in whole seconds.</summary>
     public static string Long(double seconds) => Duration(Math.Floor(seconds));
 
-    private static string Pair(int large, string largeUnit, int small, string smallUnit) =>
-        small == 0 ? $"{large} {largeUnit}" : $"{large} {largeUnit} {small} {smallUnit}";
+    private static string Pair(double smallUnits, int perLargeUnit, string largeUnit, string smallUnit)
+    {
+        var (large, small) = Math.DivRem((long)Math.Round(smallUnits, MidpointRounding.AwayFromZero), perLargeUnit);
+        return small == 0 ? $"{large} {largeUnit}" : $"{large} {largeUnit} {small} {smallUnit}";
+    }
 
     private static string Round(double number) =>
         number.ToString(

@@ -67,8 +67,8 @@ internal sealed class Sibling
     public string? ContentType { get; }
 
     /// <summary>
-    /// The encoding of the bytes, as HTTP names it (<c>gzip</c>): at most <see cref="RequestRules.ContentEncodingBytesMax"/> ASCII characters; null if
-    /// they are not encoded.
+    /// The encoding of the bytes, as HTTP names it (<c>gzip</c>): at most <see cref="RequestRules.ContentEncodingBytesMax"/> ASCII
+    /// characters; null if they are not encoded.
     /// </summary>
     public string? ContentEncoding
     {

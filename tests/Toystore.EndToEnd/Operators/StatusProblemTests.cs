@@ -39,12 +39,12 @@ public sealed class StatusProblemTests : RealProcessTests
 
         var status = await cluster[2].RunAsync("status");
         status.Expect(1);
-        Assert.Contains("The clock of n1 is 60 minutes ahead.", status.Output, StringComparison.Ordinal);
+        Assert.Contains("The clock of n1 is 1 h ahead.", status.Output, StringComparison.Ordinal);
         Assert.Contains("Remedy: Fix NTP", status.Output, StringComparison.Ordinal);
 
         await using var browser = await Console.Browser.StartAsync();
         var visit = await browser.OpenAsync(cluster[2], "");
-        await visit.SeesAsync("The clock of n1 is 60 minutes ahead.");
+        await visit.SeesAsync("The clock of n1 is 1 h ahead.");
         await visit.SeesAsync("Fix NTP");
         await visit.FitsATelephoneAsync("problems");
 
@@ -84,8 +84,8 @@ public sealed class StatusProblemTests : RealProcessTests
         );
         Assert.Collection(
             JsonSerializer.Deserialize<ClusterStatus>(status!.Output, JsonSerializerOptions.Web)!.Problems!,
-            static problem => Assert.Contains("--certificate of n1 expires in 3 hours", problem.Summary, StringComparison.Ordinal),
-            static problem => Assert.Contains("--peer-certificate of n1 expires in 3 hours", problem.Summary, StringComparison.Ordinal)
+            static problem => Assert.Matches("--certificate of n1 expires in (3 h|2 h 5. min)", problem.Summary),
+            static problem => Assert.Matches("--peer-certificate of n1 expires in (3 h|2 h 5. min)", problem.Summary)
         );
     }
 

@@ -130,7 +130,7 @@ public sealed class ClusterCommandTests
         await using var node = await ScriptedNode.StartAsync(context => ScriptedNode.WriteAsync(context, 200, moves.Dequeue()));
         var terminal = new TestTerminal { IsWatched = true, IsLive = true };
         Assert.Equal(ExitCode.Done, await terminal.RunAsync("cluster", "moves", "--watch", "--node", node.HostAndPort));
-        Assert.Contains("0 of 5 copies, 700 B to come, about 2s left.", terminal.Output, StringComparison.Ordinal);
+        Assert.Contains("0 of 5 copies, 700 B to come, about 2 s left.", terminal.Output, StringComparison.Ordinal);
         Assert.EndsWith("0 left.\n", terminal.Output, StringComparison.Ordinal);
     }
 

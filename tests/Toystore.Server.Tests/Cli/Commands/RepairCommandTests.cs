@@ -15,7 +15,7 @@ public sealed class RepairCommandTests
             (string[])
                 [
                     "n2",
-                    "12s ago",
+                    "12 s ago",
                     "1,500",
                     "16,384",
                     "2 min 5 s",

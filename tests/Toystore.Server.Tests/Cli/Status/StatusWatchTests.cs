@@ -108,7 +108,7 @@ public sealed class StatusWatchTests
         var terminal = new TestTerminal();
         await terminal.RunAsync("status", "--node", node.HostAndPort);
         Assert.Contains(
-            "│ n1   │ suspect │ 1m 15s │ 7.3         │ n4   │ 2 of 4    │ suspect │ 2.5 ms  │ 7    │ slowed x3 │",
+            "│ n1   │ suspect │ 1 min 15 s │ 7.3         │ n4   │ 2 of 4    │ suspect │ 2.5 ms  │ 7    │ slowed x3 │",
             terminal.Output,
             StringComparison.Ordinal
         );

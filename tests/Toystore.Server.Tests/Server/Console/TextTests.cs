@@ -98,6 +98,7 @@ public sealed class TextTests
         );
         Assert.Equal(["–", "120 µs", "1.5 ms", "2.25 s"], new[] { 0, 0.00012, 0.0015, 2.25 }.Select(Figures.Brief));
         Assert.Equal(["5 s", "2 min 5 s", "3 h", "2 d 1 h"], new double[] { 5, 125, 10800, 176400 }.Select(Figures.Long));
+        Assert.Equal(["2 min", "1 h", "1 d", "29 d"], new[] { 119.7, 3599, 86_399, 2_505_000 }.Select(Figures.Duration));
         Assert.Equal(
             ["0.4", "12,300", "1 byte", "2,000 bytes"],
             [Figures.Count(0.4), Figures.Count(12300), Figures.Count(1, "byte"), Figures.Count(2000, "byte")]

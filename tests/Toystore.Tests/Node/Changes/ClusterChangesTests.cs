@@ -105,7 +105,7 @@ public sealed class ClusterChangesTests
             disks.Free["n2"] = (5461L << 20) + Reserve;
             var report = await changes.ChangeAsync(new ChangeOrder([new("leave", "n4")]));
             Assert.False(report.Done);
-            Assert.StartsWith("n2 would get about 5.3 GiB and has only 5.3 GiB free.", report.Summary, StringComparison.Ordinal);
+            Assert.StartsWith("n2 would get about 5.33 GiB and has only 5.33 GiB free.", report.Summary, StringComparison.Ordinal);
             disks.Free["n2"] += 2L << 20;
             Assert.True((await changes.ChangeAsync(new ChangeOrder([new("leave", "n4")]))).Done);
         });

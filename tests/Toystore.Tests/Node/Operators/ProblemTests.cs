@@ -32,8 +32,8 @@ public sealed class ProblemTests
         });
 
     [Theory]
-    [InlineData(60, "n3 is 60 s ahead")]
-    [InlineData(-7200, "n3 is 2 hours behind")]
+    [InlineData(60, "n3 is 1 min ahead")]
+    [InlineData(-7200, "n3 is 2 h behind")]
     public void A_wrong_clock_makes_the_cluster_unhealthy(int seconds, string text) => TestCluster.Run(Three, async cluster =>
         {
             cluster.Nodes[2].Clock.Ahead = TimeSpan.FromSeconds(seconds);
@@ -52,7 +52,7 @@ public sealed class ProblemTests
             cluster.Nodes[1].Clock.Ahead = TimeSpan.FromSeconds(60);
             await Task.WhenAll(cluster.StartAsync(0), cluster.StartAsync(1));
             await cluster.PassAsync(5000);
-            Assert.False((await AssertOneAsync(cluster, ClusterProblem.ClockSkew, "differ by 60 s", "every machine")).Healthy);
+            Assert.False((await AssertOneAsync(cluster, ClusterProblem.ClockSkew, "differ by 1 min", "every machine")).Healthy);
             Assert.Equal("1", await cluster.AskAsync(1, "incr k"));
         });
 
@@ -143,7 +143,7 @@ public sealed class ProblemTests
     [Theory]
     [InlineData("certificate", 365, 31, null, null)]
     [InlineData("certificate", 90, 29, null, null)]
-    [InlineData("certificate", 365, 29, "--certificate of n1, n2, n3 expires in 29 days", "Renew it")]
+    [InlineData("certificate", 365, 29, "--certificate of n1, n2, n3 expires in 29 d", "Renew it")]
     [InlineData("peer-ca", 3650, -1, "has expired", "new authority")]
     public void The_notice_for_a_certificate_depends_on_its_lifetime(string setting, int days, int daysLeft, string? text, string? remedy)
     {

@@ -179,7 +179,7 @@ public sealed class SlowDiskTests
             await load.RunAsync(seconds: 3);
             var problem = Assert.Single((await cluster.Nodes[1].Engine.View.StatusAsync()).Problems!);
             Assert.Equal(ClusterProblem.SlowDisk, problem.Kind);
-            Assert.StartsWith("The disk of n1 is slow: a write takes 0.7 s. Other nodes lead", problem.Summary, StringComparison.Ordinal);
+            Assert.StartsWith("The disk of n1 is slow: a write takes 700 ms. Other nodes lead", problem.Summary, StringComparison.Ordinal);
             Assert.Single(cluster.Nodes[0].Log.Collector.GetSnapshot(), static record => record.Id.Id == 2111);
             slow.RecordObservableInstruments();
 
