@@ -35,12 +35,34 @@ internal static class StoreFiles
     /// <summary>Copies the files, as a process that is killed leaves them.</summary>
     public static string Copy(string store, string to)
     {
-        Directory.CreateDirectory(Path.Combine(to, "shard-00"));
-        foreach (var file in Directory.GetFiles(store, "*", SearchOption.AllDirectories))
+        // RocksDB compacts in the background. A copy during which files came or went is no state that the store has had.
+        string[] files;
+        do
         {
-            File.Copy(file, Path.Combine(to, Path.GetRelativePath(store, file)));
-        }
+            files = FilesIn(store);
+        } while (!TryCopy(store, files, to) || !files.SequenceEqual(FilesIn(store)));
 
         return to;
+    }
+
+    private static string[] FilesIn(string store) => [.. Directory.GetFiles(store, "*", SearchOption.AllDirectories).Order()];
+
+    private static bool TryCopy(string store, string[] files, string to)
+    {
+        if (Directory.Exists(to))
+        {
+            Directory.Delete(to, recursive: true);
+        }
+
+        Directory.CreateDirectory(Path.Combine(to, "shard-00"));
+        try
+        {
+            Array.ForEach(files, file => File.Copy(file, Path.Combine(to, Path.GetRelativePath(store, file))));
+            return true;
+        }
+        catch (FileNotFoundException)
+        {
+            return false;
+        }
     }
 }

@@ -33,10 +33,8 @@ public sealed class ScaleOutTests(ITestOutputHelper output)
     [Theory]
     [InlineData(3, Load.Incr, 0.4, 0.2)]
     [InlineData(9, Load.Incr, 0.14, 0.35)]
-    [InlineData(27, Load.Incr, 0.05, 0.8)]
     [InlineData(3, Load.Set, 0.4, 0.2)]
     [InlineData(9, Load.Set, 0.14, 0.35)]
-    [InlineData(27, Load.Set, 0.05, 0.8)]
     public void Requests_for_one_slot_spread_evenly_and_travel_in_batches(int nodes, Load load, double shareMax, double framesMax)
     {
         var counts = Measure(nodes, load, seconds: load == Load.Set ? 2 : 0.3);
@@ -47,9 +45,17 @@ public sealed class ScaleOutTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(9, 0.25)]
-    [InlineData(27, 0.16)]
     public void A_few_scripts_across_slots_do_not_draw_the_other_commands_to_the_hub(int nodes, double shareMax) =>
         Assert.InRange(Measure(nodes, Load.IncrAndScripts, seconds: 1.5).ShareOfJobs, 1.0 / nodes, shareMax);
+
+    [Fact]
+    [FullCheck]
+    public void The_same_holds_for_27_nodes()
+    {
+        Requests_for_one_slot_spread_evenly_and_travel_in_batches(27, Load.Incr, 0.05, 0.8);
+        Requests_for_one_slot_spread_evenly_and_travel_in_batches(27, Load.Set, 0.05, 0.8);
+        A_few_scripts_across_slots_do_not_draw_the_other_commands_to_the_hub(27, 0.16);
+    }
 
     [Fact]
     [FullCheck]
