@@ -97,15 +97,22 @@ internal sealed partial class LogVoter
     {
         if (FollowerOf(leading, from) is { } follower)
         {
-            follower.Acknowledge(answer, _log.Last.Index, now);
+            follower.HeardAt = now;
+            follower.Acknowledge(answer, _log.Last.Index);
             CommitSynced(leading);
             SendEntries(leading, follower);
         }
     }
 
-    private void Resume(Role.Leading leading, NodeId from, Rejected answer)
+    private void Resume(Role.Leading leading, NodeId from, Rejected answer, Instant now)
     {
-        if (FollowerOf(leading, from) is { } follower && follower.TryResume(answer.Round, _log.ResumePoint(answer.Follower), leading.Round + 1))
+        if (FollowerOf(leading, from) is not { } follower)
+        {
+            return;
+        }
+
+        follower.HeardAt = now;
+        if (follower.TryResume(answer.Round, _log.ResumePoint(answer.Follower), leading.Round + 1))
         {
             leading.Round++;
             SendPiece(leading, follower, _options.MessageBytesMax);

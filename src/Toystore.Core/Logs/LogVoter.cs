@@ -149,7 +149,7 @@ internal sealed partial class LogVoter
                 NoteAcknowledged(leading, from, acknowledged, now);
                 break;
             case (Rejected rejected, Role.Leading leading):
-                Resume(leading, from, rejected);
+                Resume(leading, from, rejected, now);
                 break;
         }
     }

@@ -24,7 +24,7 @@ internal sealed class Progress(NodeId voter, long start, Instant now)
     public long Round { get; private set; }
 
     /// <summary>The time of its last answer.</summary>
-    public Instant HeardAt { get; private set; } = now;
+    public Instant HeardAt { get; set; } = now;
 
     /// <summary>The index after which entries are on their way.</summary>
     public long WindowStart => Math.Max(Synced, _resumedAt);
@@ -33,7 +33,7 @@ internal sealed class Progress(NodeId voter, long start, Instant now)
     public ulong Verified => Synced >= _verifiedAt ? _life : 0;
 
     /// <summary>Notes an acknowledgement.</summary>
-    public void Acknowledge(LogMessage.Acknowledged answer, long leaderLast, Instant now)
+    public void Acknowledge(LogMessage.Acknowledged answer, long leaderLast)
     {
         // An earlier process may have acknowledged any entry that the leader has, and the disk may have lost it since.
         if (answer.Life != _life)
@@ -45,7 +45,6 @@ internal sealed class Progress(NodeId voter, long start, Instant now)
 
         Synced = Math.Max(Synced, answer.Synced);
         Round = Math.Max(Round, answer.Round);
-        HeardAt = now;
     }
 
     /// <summary>
