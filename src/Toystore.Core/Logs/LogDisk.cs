@@ -6,8 +6,11 @@ namespace Toystore.Core.Logs;
 /// <param name="Piece">New entries, which replace all stored ones after its previous position. Those up to its cut are deleted.</param>
 internal sealed record LogWrite(Term Term, bool IsLost, LogPiece Piece)
 {
-    /// <summary>The disk of a voter whose log is missing.</summary>
-    public static LogWrite Empty { get; } = new(default, IsLost: true, new LogPiece(default, default, []));
+    /// <summary>A disk that is known never to have held a log of the present generation or its former ones.</summary>
+    public static LogWrite New { get; } = new(default, IsLost: false, new LogPiece(default, default, []));
+
+    /// <summary>A disk that has no log, but may have had one.</summary>
+    public static LogWrite Missing { get; } = New with { IsLost = true };
 }
 
 /// <summary>

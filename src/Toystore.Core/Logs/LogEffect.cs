@@ -3,7 +3,7 @@ namespace Toystore.Core.Logs;
 /// <summary>An action or an event that a <see cref="LogVoter"/> leaves to its host.</summary>
 internal abstract record LogEffect
 {
-    /// <summary>Send a message. If the node cannot be reached, say so with <see cref="LogVoter.NoteUnreachable"/>.</summary>
+    /// <summary>Send a message. It may get lost.</summary>
     internal sealed record Send(NodeId To, LogMessage Message) : LogEffect;
 
     /// <summary>An entry is committed. Entries come in order, and after a restart again from the cut.</summary>

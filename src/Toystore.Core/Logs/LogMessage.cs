@@ -9,7 +9,7 @@ internal enum DiskTrust : byte
     /// <summary>The voter has restarted. Its disk is probably whole, but a restored snapshot would look the same.</summary>
     Restarted,
 
-    /// <summary>The disk is new, or known to have lost writes.</summary>
+    /// <summary>The disk has been replaced, or is known to have lost writes.</summary>
     Lost,
 }
 
@@ -34,7 +34,10 @@ internal abstract record LogMessage(Term Term)
         : LogMessage(Term);
 
     /// <summary>Asks the voter with the best log for entries that the candidate lacks.</summary>
-    internal sealed record Fetch(Term Term, LogExtent Candidate) : LogMessage(Term);
+    /// <param name="Term">The candidate's term.</param>
+    /// <param name="Candidate">The log that the candidate has.</param>
+    /// <param name="Target">The end of the log that it has chosen. A voter that has restarted since may have another.</param>
+    internal sealed record Fetch(Term Term, LogExtent Candidate, LogPosition Target) : LogMessage(Term);
 
     /// <summary>The answer to a <see cref="Fetch"/>.</summary>
     internal sealed record Fetched(Term Term, LogPiece Piece) : LogMessage(Term);
@@ -54,8 +57,11 @@ internal abstract record LogMessage(Term Term)
     /// <param name="Life">A random number that names the follower's process.</param>
     internal sealed record Acknowledged(Term Term, long Synced, long Round, ulong Life) : LogMessage(Term);
 
-    /// <summary>The answer to an <see cref="Append"/> of an earlier term, or to one that does not continue the follower's log.</summary>
+    /// <summary>The answer to an <see cref="Append"/> that does not continue the follower's log.</summary>
     internal sealed record Rejected(Term Term, LogExtent Follower, long Round) : LogMessage(Term);
+
+    /// <summary>The answer to an <see cref="Append"/> of an earlier term.</summary>
+    internal sealed record Outdated(Term Term) : LogMessage(Term);
 
     /// <summary>The leader's request that the receiver replace it.</summary>
     internal sealed record TakeOver(Term Term) : LogMessage(Term);

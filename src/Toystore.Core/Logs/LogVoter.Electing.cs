@@ -38,11 +38,26 @@ internal sealed partial class LogVoter
     private void Stand(Instant now)
     {
         Term = new Term(Term.Generation, Term.Number + 1, NextNonce());
-        Begin(new Role.Preparing(NewSurvey(now)), now);
+        Ask(new Role.Preparing(NewSurvey(now)), now);
     }
 
-    // Sends a role's question, for the first time or again.
-    private void Begin(Role.Asking asking, Instant now)
+    // A candidate's questions keep the others from standing, so one that cannot win must stop asking.
+    private void AskAgain(Role.Asking asking, Instant now)
+    {
+        var survey = asking.Survey;
+        survey.ForgetSilent(now);
+        var timeout = survey.HasQuorum(_electorate, static _ => true) ? _options.StepTimeout : _options.Silence;
+        if (asking is Role.Candidate && now >= survey.Began + timeout)
+        {
+            Follow(heardAt: now);
+        }
+        else
+        {
+            Ask(asking, now);
+        }
+    }
+
+    private void Ask(Role.Asking asking, Instant now)
     {
         _role = asking;
         asking.Survey.NoteAsked(now);
@@ -53,7 +68,7 @@ internal sealed partial class LogVoter
 
         if (asking is Role.Copying copying)
         {
-            Send(copying.Source, new Fetch(Term, new LogExtent(_log.Last, copying.Shared)));
+            Send(copying.Source, new Fetch(Term, new LogExtent(_log.Last, copying.Shared), copying.Target));
         }
 
         Conclude(now);
@@ -63,17 +78,18 @@ internal sealed partial class LogVoter
     private void Conclude(Instant now)
     {
         var survey = ((Role.Asking)_role).Survey;
-        survey.Add(_self, StatusFor(survey.Id, now));
+        survey.Add(_self, StatusFor(survey.Id, now), now);
         switch (_role)
         {
             case Role.Starting when KnowsHighestTerm(survey, now):
                 Follow(heardAt: survey.ShowsLeader ? now : now - _options.Silence);
                 break;
-            case Role.Polling when survey.HasQuorum(_electorate, static answer => !answer.IsLed):
+            case Role.Polling when survey.HasQuorum(_electorate, IsWilling):
                 Stand(now);
                 break;
             case Role.Preparing when survey.HasQuorum(_electorate, IsPromise):
-                Begin(new Role.Choosing(NewSurvey(now)), now);
+            case Role.Copying copying when HasLostSource(copying, now):
+                Ask(new Role.Choosing(NewSurvey(now)), now);
                 break;
             case Role.Choosing when ShowsEveryCommit(survey, now):
                 var (source, target) = survey.Best;
@@ -81,6 +97,14 @@ internal sealed partial class LogVoter
                 break;
         }
     }
+
+    // A voter whose disk hangs will not sync the next term either. Counting it, two candidates could block a third one in turns.
+    private static bool IsWilling(Status answer) => !answer.IsLed && answer.IsTermSynced;
+
+    private static bool HasLostSource(Role.Copying copying, Instant now) =>
+        copying.Survey.AnswerOf(copying.Source) is { } answer
+            ? answer.Last != copying.Target
+            : copying.Survey.IsOutOfReach(copying.Source, now);
 
     private bool IsPromise(Status answer) => answer.Term == Term && answer.IsTermSynced;
 
@@ -99,7 +123,12 @@ internal sealed partial class LogVoter
 
     private void Copy(Role.Copying copying, LogPiece piece, Instant now)
     {
-        if (piece.End > copying.Shared && TryTake(piece))
+        if (HasDiverged(piece))
+        {
+            DropLog();
+            CopyOrLead(copying.Source, copying.Target, shared: 0, now);
+        }
+        else if (piece.End > copying.Shared && TryTake(piece))
         {
             CopyOrLead(copying.Source, copying.Target, shared: piece.End, now);
         }
@@ -113,7 +142,7 @@ internal sealed partial class LogVoter
         }
         else
         {
-            Begin(new Role.Copying(NewSurvey(now), source, target, shared), now);
+            Ask(new Role.Copying(NewSurvey(now), source, target, shared), now);
         }
     }
 }

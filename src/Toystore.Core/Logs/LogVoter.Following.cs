@@ -17,6 +17,12 @@ internal sealed partial class LogVoter
         following.Leader = leader;
         following.HeardAt = now;
         following.Round = Math.Max(following.Round, append.Round);
+        if (HasDiverged(append.Piece))
+        {
+            DropLog();
+            following.Shared = 0;
+        }
+
         if (!TryTake(append.Piece))
         {
             Send(leader, new Rejected(Term, new LogExtent(_log.Last, Math.Max(Commit, following.Shared)), append.Round));
@@ -46,15 +52,17 @@ internal sealed partial class LogVoter
         }
     }
 
+    private bool HasDiverged(LogPiece piece) => piece.Previous.Index <= Commit && !_log.Has(piece.PositionAt(Math.Min(piece.End, Commit)));
+
+    private void DropLog()
+    {
+        Effects.Enqueue(new LogEffect.Diverged());
+        RestartAt(default);
+    }
+
     // Makes the log the sender's, up to the end of a piece. Returns false if the piece does not continue the log.
     private bool TryTake(LogPiece piece)
     {
-        if (piece.Previous.Index <= Commit && !_log.Has(piece.PositionAt(Math.Min(piece.End, Commit))))
-        {
-            Effects.Enqueue(new LogEffect.Diverged());
-            RestartAt(default);
-        }
-
         if (!_log.Has(piece.Previous))
         {
             if (piece.Previous != piece.Cut)

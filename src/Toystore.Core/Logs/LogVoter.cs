@@ -94,13 +94,10 @@ internal sealed partial class LogVoter
         switch (_role)
         {
             case Role.Following:
-                Begin(new Role.Polling(NewSurvey(now)), now);
-                break;
-            case Role.Candidate candidate when now >= candidate.Survey.Began + _options.StepTimeout:
-                Follow(heardAt: now);
+                Ask(new Role.Polling(NewSurvey(now)), now);
                 break;
             case Role.Asking asking:
-                Begin(asking, now);
+                AskAgain(asking, now);
                 break;
             case Role.Leading leading:
                 Beat(leading, now);
@@ -125,11 +122,11 @@ internal sealed partial class LogVoter
                 Promise(from, prepare, now);
                 break;
             case (Status status, Role.Asking asking):
-                asking.Survey.Add(from, status);
+                asking.Survey.Add(from, status, now);
                 Conclude(now);
                 break;
-            case (Append append, _) when append.Term < Term:
-                Send(from, new Rejected(Term, default, append.Round));
+            case (LogMessage.Append, _) when message.Term < Term:
+                Send(from, new Outdated(Term));
                 break;
             case (_, _) when message.Term < Term:
                 break;
@@ -139,7 +136,7 @@ internal sealed partial class LogVoter
             case (TakeOver, Role.Following) when MayLead:
                 Stand(now);
                 break;
-            case (Fetch fetch, _):
+            case (Fetch fetch, _) when _log.Has(fetch.Target):
                 Send(from, new Fetched(Term, _log.After(_log.ResumePoint(fetch.Candidate), _options.MessageBytesMax)));
                 break;
             case (Fetched fetched, Role.Copying copying):
@@ -154,7 +151,10 @@ internal sealed partial class LogVoter
         }
     }
 
-    /// <summary>Notes that a node refuses connections, which ends the wait for it early.</summary>
+    /// <summary>
+    /// Notes that a node refuses connections, which ends the wait for it early. Call it when a message cannot be sent, and also when the
+    /// leader's connection breaks: a follower sends nothing unasked.
+    /// </summary>
     public void NoteUnreachable(NodeId node, Instant now)
     {
         if (_role is Role.Following following && following.Leader == node)
@@ -182,7 +182,7 @@ internal sealed partial class LogVoter
         // The disk may have forgotten a term of this generation, which only its voters know.
         if (isNew && Trust != DiskTrust.Verified)
         {
-            Begin(new Role.Starting(NewSurvey(now)), now);
+            Ask(new Role.Starting(NewSurvey(now)), now);
         }
     }
 
@@ -207,6 +207,7 @@ internal sealed partial class LogVoter
         }
     }
 
+    // A term is no sign of a leader. Only a message from the leader itself, or from the candidate, makes this voter wait for it.
     private void Adopt(Term term, Instant now)
     {
         Term = term;

@@ -170,6 +170,82 @@ public sealed class ElectionTests
     }
 
     [Fact]
+    public void More_voters_take_over_although_an_old_one_and_a_new_one_are_down()
+    {
+        var world = Settled(3);
+        world.Crash(world[3]);
+        world.Crash(world[5]);
+        world.ChangeVoters(world.Nodes[..5]);
+        world.RunUntil("the new generation commits", () => world.Electorate.Former.IsEmpty);
+    }
+
+    // n2 has taken the entries of n3 in memory only. After its restart it has those of its own, earlier term again.
+    [Fact]
+    public void A_candidate_copies_nothing_from_a_voter_that_has_restarted_with_another_log()
+    {
+        var world = Settled(3);
+        HandOver(world, world[2]);
+        world.Isolate(world[2]);
+        Enumerable.Range(0, 10).ToList().ForEach(_ => world.Write(world[2]));
+        world.RunUntil("n1 leads", () => world[1].Leads);
+        world.Commit(world[1]);
+        world.Run(Second);
+        var earlier = world[2].Disk;
+        world.Heal();
+        world.Drops = (_, to, message) => to == world[3] && message is LogMessage.Append;
+        world.Commit(world[1]);
+
+        world.Drops = (from, _, message) => message is LogMessage.Fetched || (from == world[1] && message is LogMessage.Status);
+        world.Step(world[1], voter => voter.HandOver(world[3].Id));
+        world.Run(Second / 10);
+        world.Crash(world[2]);
+        world[2].Disk = earlier with { Term = world[3].Voter!.Term };
+        world.Start(world[2]);
+        world.Drops = static (_, _, _) => false;
+
+        Assert.InRange(UntilCommitOf(world, world[3]), TimeSpan.Zero, Second / 2);
+    }
+
+    [Fact]
+    public void A_candidate_whose_source_dies_takes_the_best_of_the_other_logs()
+    {
+        var world = Settled(3);
+        world.Drops = static (_, _, message) => message is LogMessage.Append or LogMessage.Fetched;
+        world.Write(world[1]);
+        world.CutOneWay(world[3], world[2]);
+        world.Step(world[1], voter => voter.HandOver(world[2].Id));
+        world.Run(Second / 10);
+        world.Crash(world[1]);
+        world.Heal();
+        world.Drops = static (_, _, _) => false;
+
+        Assert.InRange(UntilCommitOf(world, world[2]), TimeSpan.Zero, Second / 2);
+    }
+
+    [Fact]
+    public void A_candidate_that_hears_nobody_lets_another_stand()
+    {
+        var world = Settled(3);
+        world.Step(world[1], voter => voter.HandOver(world[3].Id));
+        world.CutOneWay(world[2], world[3]);
+        world.CutOneWay(world[1], world[3]);
+        world.Run(Second / 10);
+        Assert.InRange(UntilCommitOf(world, world[1]), Second, 2 * Second);
+    }
+
+    [Fact]
+    public void A_voter_with_a_failed_disk_leads_if_the_other_two_do_not_reach_each_other()
+    {
+        var world = Settled(3);
+        world[2].IsDiskFailing = true;
+        world.CutOneWay(world[1], world[3]);
+        world.CutOneWay(world[3], world[1]);
+        world.Crash(world[1]);
+        world.Start(world[1]);
+        UntilCommitOf(world, world[2]);
+    }
+
+    [Fact]
     public void A_forced_topology_takes_the_best_log_of_the_survivors()
     {
         var world = Settled(5);
@@ -208,6 +284,12 @@ public sealed class ElectionTests
         var world = new VoterWorld(voters);
         Assert.Equal(world[1], world.Settle());
         return world;
+    }
+
+    private static void HandOver(VoterWorld world, VoterNode successor)
+    {
+        world.Step(world.Leader!, voter => voter.HandOver(successor.Id));
+        UntilCommitOf(world, successor);
     }
 
     private static int Elections(VoterWorld world) => world.Events.Count(static each => each.Event is LogEffect.Elected);

@@ -38,7 +38,10 @@ public sealed class VoterModelTests
         VoterScenes.Play(rule, isOn: true);
 
         var failure = Assert.Throws<VoterFailure>(() => VoterScenes.Play(rule, isOn: false));
-        Assert.Equal(rule == VoterRule.ReadIsConfirmed ? "a request misses an answered write" : "a committed entry is lost", failure.Message);
+        Assert.Equal(
+            rule == VoterRule.ReadIsConfirmed ? "a request misses a committed write" : "a committed entry is lost",
+            failure.Message
+        );
     }
 
     private static int Setting(string name, int otherwise) =>

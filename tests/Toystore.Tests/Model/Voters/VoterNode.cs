@@ -13,10 +13,10 @@ internal sealed class VoterNode(int number)
     /// <summary>Its state machine; null while it is down, or takes no part in the log.</summary>
     public LogVoter? Voter { get; set; }
 
-    public LogWrite Disk { get; set; } = LogWrite.Empty;
+    public LogWrite Disk { get; set; } = LogWrite.New;
 
     /// <summary>The disk before its last write.</summary>
-    public LogWrite DiskBefore { get; set; } = LogWrite.Empty;
+    public LogWrite DiskBefore { get; set; } = LogWrite.New;
 
     /// <summary>The number of the topology that it has.</summary>
     public int Topology { get; set; }
@@ -39,8 +39,8 @@ internal sealed class VoterNode(int number)
     /// <summary>The last committed entry that its state machine has reported.</summary>
     public long Applied { get; set; }
 
-    /// <summary>The requests that wait at this leader, each with the last entry that was answered before it began.</summary>
-    public List<(LogMark Mark, long AnsweredBefore)> Waiting { get; } = [];
+    /// <summary>The requests that wait at this leader, each with the last entry that was committed before it began.</summary>
+    public List<(LogMark Mark, long CommittedBefore)> Waiting { get; } = [];
 
     public bool Leads => Voter?.Leader == Id;
 

@@ -23,8 +23,29 @@ internal sealed class VoterRun
         };
         _pace = shape.GetItems([0.02, 0.3, 1.5], 1)[0] * Second;
         _noise = shape.GetItems([0, 0.03, 0.3], 1)[0];
-        Action[] faults = [Restart, Restart, Partition, Partition, CutLink, Pause, SlowDisk, FailDisk, HandOver, Wipe, RollBack, ChangeVoters];
+        Action[] faults =
+        [
+            Restart,
+            Restart,
+            Partition,
+            Partition,
+            CutLink,
+            Pause,
+            SlowDisk,
+            FailDisk,
+            HandOver,
+            Wipe,
+            RollBack,
+            ChangeVoters,
+        ];
         _faults = [.. shape.GetItems(faults, shape.Next(3, 9)), Mend];
+
+        // A tenth of the runs go beyond what the log promises. Their voters must still agree in the end.
+        _world.MayLose = shape.Next(10) == 0;
+        if (_world.MayLose)
+        {
+            _faults = [.. _faults, Force];
+        }
     }
 
     private Random Random => _world.Random;
@@ -39,9 +60,9 @@ internal sealed class VoterRun
             new VoterRun(seed, off, trace).Run();
             return null;
         }
-        catch (VoterFailure failure)
+        catch (Exception failure)
         {
-            return failure.Message;
+            return failure is VoterFailure ? failure.Message : $"{failure}";
         }
     }
 
@@ -107,7 +128,7 @@ internal sealed class VoterRun
         _world.Run(TimeSpan.Zero);
         var answers = _world.Answers;
         _world.RunUntil("clients are answered", () => _world.Answers > answers + 3 && _world.Electorate.Former.IsEmpty);
-        var answered = _world.Answered;
+        var answered = _world.MayLose ? _world.Leader?.Applied : _world.Answered;
         _world.RunUntil("all voters catch up", () => Electors.TrueForAll(node => IsVerified(node) && node.Applied >= answered));
     }
 
@@ -161,12 +182,16 @@ internal sealed class VoterRun
         }
     }
 
-    private void ChangeVoters()
+    private void ChangeVoters() => _world.ChangeVoters(DrawVoters());
+
+    private void Force() => _world.ChangeVoters(DrawVoters(), survivors: VoterGroup.AllOf(Victim().Id));
+
+    private IEnumerable<VoterNode> DrawVoters()
     {
         var voters = _world.Nodes.ToArray();
         Random.Shuffle(voters);
         var kept = Electors.Where(_ => Random.Next(4) > 0);
-        _world.ChangeVoters(kept.Concat(voters).Distinct().Take(Random.GetItems([1, 2, 3, 3, 5], 1)[0]));
+        return kept.Concat(voters).Distinct().Take(Random.GetItems([1, 2, 3, 3, 5], 1)[0]);
     }
 
     private void Wipe()
@@ -175,6 +200,13 @@ internal sealed class VoterRun
         if (MayDamage(node))
         {
             _world.Wipe(node);
+
+            // A topology in which the node is the only voter names nobody to ask.
+            while (_world.ElectorateOf(node).Electors.Count() == 1)
+            {
+                node.Topology++;
+            }
+
             _world.After(_world.UpTo(_pace), () => Start(node));
         }
     }

@@ -76,7 +76,8 @@ internal static class VoterScenes
         ReachOnly(null);
         world.Wipe(world[3]);
         world.Start(world[3]);
-        world.Run(TimeSpan.FromSeconds(1.2));
+        world.Step(world[3], voter => voter.NoteUnreachable(candidate.Id, world.Now));
+        world.Run(Moment);
         world.CutOneWay(world[1], world[4]);
         world.Commit(world[1]);
         ReachOnly(world[4]);

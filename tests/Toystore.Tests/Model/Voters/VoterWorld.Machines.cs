@@ -35,7 +35,7 @@ internal sealed partial class VoterWorld
     {
         Crash(node);
         Say(node, "loses its disk");
-        node.Disk = LogWrite.Empty with { IsLost = _off != VoterRule.LostDoesNotCount };
+        node.Disk = _off == VoterRule.LostDoesNotCount ? LogWrite.New : LogWrite.Missing;
         node.Topology = Nodes[Random.Next(Nodes.Count)].Topology;
         node.IsDamaged = true;
     }
@@ -54,7 +54,12 @@ internal sealed partial class VoterWorld
     {
         var former = survivors is null ? Electorate.Former.Add(Electorate.Voters) : [survivors];
         var group = VoterGroup.MajorityOf([.. voters.Select(static node => node.Id)]);
-        Publish(new Electorate(Electorate.Generation + 1, group) { Former = _off == VoterRule.FormerVotersPromise ? [] : former });
+        Publish(
+            new Electorate(Electorate.Generation + 1, group, Electorate.Copies)
+            {
+                Former = _off == VoterRule.FormerVotersPromise ? [] : former,
+            }
+        );
     }
 
     private static void Stop(VoterNode node)
@@ -68,7 +73,10 @@ internal sealed partial class VoterWorld
     {
         var number = _topologies.Count;
         _topologies.Add(electorate);
-        Say(Nodes[0], $"topology {number}: {string.Join(" after ", electorate.Groups.Select(static group => string.Join(',', group.Members)))}");
+        Say(
+            Nodes[0],
+            $"topology {number}: {string.Join(" after ", electorate.Groups.Select(static group => string.Join(',', group.Members)))}"
+        );
         Nodes.ForEach(node => After(UpTo(TopologyDelayMax), () => Learn(node, number)));
     }
 
@@ -84,8 +92,8 @@ internal sealed partial class VoterWorld
         if (!electorate.Electors.Contains(node.Id))
         {
             Stop(node);
-            node.Disk = LogWrite.Empty;
-            node.DiskBefore = LogWrite.Empty;
+            node.Disk = node.IsDamaged ? LogWrite.Missing : LogWrite.New;
+            node.DiskBefore = node.Disk;
         }
         else if (node.Voter is null)
         {

@@ -57,8 +57,7 @@ internal sealed partial class VoterWorld
     }
 
     // A message that is under way reaches whichever process runs when it arrives.
-    private void Deliver(VoterNode from, VoterNode to, LogMessage message, TimeSpan delay) =>
-        After(delay, () =>
+    private void Deliver(VoterNode from, VoterNode to, LogMessage message, TimeSpan delay) => After(delay, () =>
         {
             if (!to.IsUp)
             {
@@ -98,7 +97,10 @@ internal sealed partial class VoterWorld
         {
             (VoterRule.PromiseIsSynced, Status status) => status with { IsTermSynced = true },
             (VoterRule.BestLogIsTaken, Status status) => status with { Last = default },
-            (VoterRule.StarterAsksForTerms, Status status) when _firstSurveys.ContainsValue(status.Survey) => status with { Term = default },
+            (VoterRule.StarterAsksForTerms, Status status) when _firstSurveys.ContainsValue(status.Survey) => status with
+            {
+                Term = default,
+            },
             (VoterRule.RestartedIsDoubted, Status { Trust: DiskTrust.Restarted } status) => status with { Trust = DiskTrust.Verified },
             (VoterRule.VerifiedAfterCatchingUp, Append append) => append with { Verified = _lives.GetValueOrDefault(to) },
             _ => message,

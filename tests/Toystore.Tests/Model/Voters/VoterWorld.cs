@@ -112,10 +112,12 @@ internal sealed partial class VoterWorld
 
     /// <summary>Has a leader append a value that no other entry has.</summary>
     public void Write(VoterNode leader) =>
-        Step(leader, voter => leader.Waiting.Add((voter.Append(BitConverter.GetBytes(++_values)), Answered)));
+        Step(leader, voter => leader.Waiting.Add((voter.Append(BitConverter.GetBytes(++_values)), _committed.Count)));
 
     public void Read(VoterNode leader) =>
-        Step(leader, voter => leader.Waiting.Add((_off == VoterRule.ReadIsConfirmed ? voter.Confirm() with { Round = 0 } : voter.Confirm(), Answered)));
+        Step(leader, voter =>
+            leader.Waiting.Add((_off == VoterRule.ReadIsConfirmed ? voter.Confirm() with { Round = 0 } : voter.Confirm(), _committed.Count))
+        );
 
     /// <summary>Calls a node's state machine, and carries out what it asks for.</summary>
     public void Step(VoterNode node, Action<LogVoter> call)
@@ -127,7 +129,7 @@ internal sealed partial class VoterWorld
             Perform(node, effect);
         }
 
-        node.Waiting.RemoveAll(request => TryAnswer(node, request.Mark, request.AnsweredBefore));
+        node.Waiting.RemoveAll(request => TryAnswer(node, request.Mark, request.CommittedBefore));
         if (voter.BeginWrite() is { } write)
         {
             BeginWrite(node, write);
@@ -215,14 +217,14 @@ internal sealed partial class VoterWorld
         }
     }
 
-    private bool TryAnswer(VoterNode node, LogMark mark, long answeredBefore)
+    private bool TryAnswer(VoterNode node, LogMark mark, long committedBefore)
     {
         if (!node.Voter!.HasReached(mark))
         {
             return false;
         }
 
-        Require(MayLose || mark.Index >= answeredBefore, "a request misses an answered write");
+        Require(MayLose || mark.Index >= committedBefore, "a request misses a committed write");
         Answered = Math.Max(Answered, mark.Index);
         Answers++;
         return true;
@@ -245,7 +247,7 @@ internal sealed partial class VoterWorld
         });
     }
 
-    private void Say(VoterNode node, string what) => Trace?.Invoke($"{Now.Ticks / 1e4,9:0.0} {node} {what}");
+    private void Say(VoterNode node, string what) => Trace?.Invoke($"{Now.Ticks / 1e4, 9:0.0} {node} {what}");
 }
 
 /// <summary>A broken promise of the log.</summary>
