@@ -53,6 +53,7 @@ public sealed class PodLifecycleTests : DeploymentTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task One_command_adds_or_retires_a_member_and_a_founder_that_has_left_joins_again()
     {
         var pods = await FoundAsync();

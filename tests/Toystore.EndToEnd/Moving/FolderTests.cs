@@ -7,6 +7,7 @@ namespace Toystore.EndToEnd.Moving;
 public sealed class FolderTests : RealProcessTests
 {
     [Fact]
+    [FullCheck]
     public async Task A_folder_put_in_through_two_nodes_comes_out_byte_for_byte_of_a_third_that_was_killed_meanwhile()
     {
         var cluster = await StartClusterAsync(new ClusterShape(5) { ValueLimit = 64 << 20 });
