@@ -23,7 +23,7 @@ internal sealed class GivenLog<TEntry>
         _patience = network.OneOf(25, 40, 100);
         Voters = network.OneOf<int[]>([0, 1, 2, 3, 4], [0, 3, 4], [2, 3, 4]);
         network.Crashed += node => _replicas[node].Led?.IsOver = true;
-        network.After(0, () => Elect(network.OneOf(Voters)));
+        network.After(0, ElectAnybody);
         network.Every(5, () => ElectIfSilent(network.OneOf(Voters)));
     }
 
@@ -50,12 +50,14 @@ internal sealed class GivenLog<TEntry>
     {
         if (_network.In(15))
         {
-            Elect(_network.OneOf(Voters));
+            ElectAnybody();
             return;
         }
 
         _network.Disturb(Latest is not null && _network.In(40) ? Latest.Node : _network.Below(Network.Size));
     }
+
+    public void ElectAnybody() => Elect(_network.OneOf(Voters));
 
     private void ElectIfSilent(int voter)
     {

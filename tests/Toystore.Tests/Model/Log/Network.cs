@@ -11,15 +11,18 @@ internal sealed class Network
     private readonly Action<string>? _trace;
     private readonly int _latePercent;
     private readonly int _lateMax;
+    private readonly bool _holdsLastMessages;
     private Chance _chance;
     private Func<int, int, bool> _isCut = static (_, _) => false;
+    private int? _slowSender;
     private int _order;
 
     public Network(ulong seed, Action<string>? trace)
     {
         _chance = new Chance(seed);
         _trace = trace;
-        _latePercent = OneOf(0, 3, 10, 25);
+        _holdsLastMessages = In(70);
+        _latePercent = OneOf(0, 0, 3, 15);
         _lateMax = OneOf(30, 100, 300);
     }
 
@@ -74,17 +77,23 @@ internal sealed class Network
             return;
         }
 
-        var isLate = !IsCalm && In(_latePercent);
-        After(
-            1 + Below(isLate ? _lateMax : 3),
-            () =>
+        var isLate = !IsCalm && (from == _slowSender || In(_latePercent));
+        var process = ProcessOf(from);
+        After(1 + Below(isLate ? _lateMax : 3), Arrive);
+
+        // The last messages of a process that has crashed are the most dangerous, so they are often held up.
+        void Arrive()
+        {
+            if (ProcessOf(from) != process && !IsCalm && _holdsLastMessages)
             {
-                if (IsUp(to))
-                {
-                    receive();
-                }
+                process = ProcessOf(from);
+                After(30 + Below(150), Arrive);
             }
-        );
+            else if (IsUp(to))
+            {
+                receive();
+            }
+        }
     }
 
     /// <summary>Sends a request, whose answer reaches only the process that has asked.</summary>
@@ -112,11 +121,11 @@ internal sealed class Network
 
     public void Restart(int node) => _downUntil[node] = Now;
 
-    /// <summary>Crashes the victim, cuts it off alone, with a neighbour or from one node, or heals the network.</summary>
+    /// <summary>Crashes the victim, delays all that it sends, cuts it off from one node or with one, or heals the network.</summary>
     public void Disturb(int victim)
     {
         var other = Below(Size);
-        switch (Below(8))
+        switch (Below(10))
         {
             case 0 or 1:
                 Crash(victim, OneOf(1, 10, 60));
@@ -129,8 +138,13 @@ internal sealed class Network
                 Say?.Invoke($"n{victim} and n{other} are cut off");
                 _isCut = (a, b) => (a == victim || a == other) != (b == victim || b == other);
                 break;
+            case 5 or 6:
+                Say?.Invoke($"all that n{victim} sends is late");
+                _slowSender = victim;
+                break;
             default:
                 Say?.Invoke("the network heals");
+                _slowSender = null;
                 _isCut = static (_, _) => false;
                 break;
         }

@@ -162,6 +162,7 @@ internal sealed class Leader
         {
             var firstUnwritten = _broken == BrokenPosition.CutPassesEffects ? null : _unwritten.Min(static each => each?.FirstIndex);
             var index = Math.Min(_term.Committed, firstUnwritten ?? int.MaxValue);
+            yield return _network.Below(2 * CutWait);
             Placement[] placements = [.. Enumerable.Range(0, Slots).Select(PlacementOf)];
             if (_broken != BrokenPosition.ReportsAreKept)
             {

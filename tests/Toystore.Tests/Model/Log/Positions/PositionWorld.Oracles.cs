@@ -5,6 +5,21 @@ internal sealed partial class PositionWorld
 {
     private const int ForGood = 1_000_000;
 
+    private string? _shortage;
+
+    // Any node could die at any moment, which a run can try only once. So the owners that would be left are checked all along.
+    private void CheckCutRecords()
+    {
+        var slot = Network.Below(Slots);
+        var placement = _placements[slot];
+        var cut = Backlog.Of(Log.Latest!.UncutCommitted, slot).Cut;
+        var owners = placement.Stage == Stage.Refilling ? placement.Old : placement.New;
+        if (!_mayLoseData && owners.Count(owner => Copies[owner, slot].Position >= cut || !Copies[owner, slot].IsKnown) < 2)
+        {
+            _shortage ??= $"fewer than W owners have cut records: number {cut} of {slot} at {Network.Now}";
+        }
+    }
+
     private string? JudgeAnswers()
     {
         if (_mayLoseData && _hasReportedLoss)
@@ -56,8 +71,8 @@ internal sealed partial class PositionWorld
 
         bool IsCurrent(int slot)
         {
-            var last = Backlog.Of(Log.Latest!.UncutCommitted, slot).Last;
-            return CopiesOf(slot).All(copy => copy.Position >= last);
+            var cut = Backlog.Of(Log.Latest!.UncutCommitted, slot).Cut;
+            return CopiesOf(slot).All(copy => copy.Position >= cut);
         }
     }
 

@@ -9,7 +9,7 @@ internal sealed partial class PositionWorld
 
     private void StartRepairs()
     {
-        _exchangeStep = Network.OneOf(2, 6, 25);
+        _exchangeStep = Network.OneOf(1, 1, 4, 30);
         var repairPercent = Network.OneOf(3, 15, 60);
         Network.Every(
             2,
@@ -22,11 +22,11 @@ internal sealed partial class PositionWorld
             }
         );
 
-        var learnPercent = Network.OneOf(15, 100);
+        var learnPercent = Network.OneOf(20, 50, 100);
         Network.Every(3, () => Learn(Network.Below(Network.Size), learnPercent));
-        if (Network.In(60))
+        if (Network.In(70))
         {
-            Network.Every(10, AdvanceMove);
+            Network.Every(Network.OneOf(3, 10), AdvanceMove);
         }
     }
 
@@ -53,7 +53,7 @@ internal sealed partial class PositionWorld
             for (; key < Copy.Keys && IsUnbroken(); key++)
             {
                 copy.Merge(key, source.Values[key]);
-                yield return 1 + Network.Below(_exchangeStep);
+                yield return _exchangeStep + Network.Below(2);
             }
 
             if (key == Copy.Keys && IsUnbroken())

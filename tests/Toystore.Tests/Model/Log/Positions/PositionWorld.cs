@@ -11,7 +11,7 @@ internal sealed partial class PositionWorld
     private readonly Placement[] _placements = [Placement.Settled(0, [0, 1, 2]), Placement.Settled(0, [1, 2, 3])];
     private readonly Dictionary<int, (Term<Entry> Term, Leader Leader)> _leaders = [];
     private readonly List<Answered> _answered = [];
-    private readonly int _slowDiskPercent;
+    private readonly bool[] _isStalled = new bool[Network.Size];
     private bool _hasLoad = true;
 
     private PositionWorld(ulong seed, BrokenPosition broken, Action<string>? trace)
@@ -21,7 +21,7 @@ internal sealed partial class PositionWorld
         Log = new GivenLog<Entry>(Network, term => _leaders[term.Node] = (term, new Leader(this, term)));
         Interval = Network.OneOf(1, 10, 40);
         CutPause = Network.OneOf(5, 30);
-        _slowDiskPercent = Network.OneOf(0, 50, 85);
+        var stallPercent = Network.OneOf(0, 30, 50);
         for (var node = 0; node < Network.Size; node++)
         {
             for (var slot = 0; slot < Slots; slot++)
@@ -32,6 +32,8 @@ internal sealed partial class PositionWorld
 
         Network.Every(Network.OneOf(3, 8), RequestAtRandom);
         Network.Every(1, () => StoreFromOwnLog(Network.OneOf(Log.Voters), Network.Below(Slots)));
+        Network.Every(10, () => _isStalled[Network.Below(Network.Size)] = Network.In(stallPercent));
+        Network.Every(5, CheckCutRecords);
         StartRepairs();
         StartFaults();
     }
@@ -58,14 +60,14 @@ internal sealed partial class PositionWorld
         world.Network.Run(600);
         world.Network.Calm();
         var stuck = world.Settle();
-        return world.JudgeAnswers() ?? world.JudgeLoss() ?? stuck;
+        return world.JudgeAnswers() ?? world.JudgeLoss() ?? stuck ?? world._shortage;
     }
 
-    /// <summary>Stores committed records, from the stream or from the node's own log, unless the disk is too slow just now.</summary>
+    /// <summary>Stores committed records, from the stream or from the node's own log, unless the disk is stalled.</summary>
     public void Store(int node, int slot, Backlog backlog)
     {
         var copy = Copies[node, slot];
-        if (copy.Placement.All.Contains(node) && (Network.IsCalm || !Network.In(_slowDiskPercent)))
+        if (copy.Placement.All.Contains(node) && (Network.IsCalm || !_isStalled[node]))
         {
             copy.Store(backlog);
         }

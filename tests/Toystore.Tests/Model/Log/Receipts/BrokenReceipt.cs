@@ -41,6 +41,9 @@ public enum BrokenReceipt
     /// <summary>A batch runs although its receipt may have been forgotten.</summary>
     HorizonIsIgnored,
 
+    /// <summary>A sender whose last batches only read is forgotten without a trace.</summary>
+    ReadsDoNotRaiseHorizon,
+
     /// <summary>Each try of a batch names the latest index that its sender knows.</summary>
     RetryNamesNewIndex,
 

@@ -10,7 +10,7 @@ internal sealed class Leader
     private readonly Dictionary<int, Account> _accounts = [];
     private readonly List<(Batch Batch, Action<Answer> Reply)> _waiting = [];
 
-    // The length of the log after the last entry of any sender that is forgotten.
+    // The highest end of any sender that is forgotten.
     private int _horizon;
 
     public Leader(ReceiptWorld world, Term<Entry> term)
@@ -148,13 +148,17 @@ internal sealed class Leader
         var receipt = new Receipt(batch.Sender, batch.Number, batch.Predecessor, [.. replies], replies.Count == batch.Operations.Length);
         account.Receipts[batch.Number] = receipt;
         _network.Say?.Invoke($"term {_term.Number} runs {batch.Sender}.{batch.Number}: replies {string.Join(' ', replies)}");
+        if (pushed.Count > 0 || _broken != BrokenReceipt.ReadsDoNotRaiseHorizon)
+        {
+            account.End = _term.Entries.Count + 1;
+        }
+
         if (pushed.Count > 0)
         {
             var receipts = receipt.IsWhole || _broken != BrokenReceipt.ParkedWithoutReceipt ? Unlogged(receipt, account) : [];
             receipts.ForEach(each => account.Logged[each.Number] = each);
             var lowest = _broken == BrokenReceipt.LowestIsNotLogged ? 0 : account.Lowest;
             _term.Append(new Entry.Ran(batch.Sender, lowest, [.. receipts], [.. pushed]));
-            account.End = _term.Entries.Count;
         }
 
         return receipt;
@@ -217,7 +221,7 @@ internal sealed class Leader
 
         public int Lowest { get; private set; } = 1;
 
-        /// <summary>The length of the log after the sender's last entry.</summary>
+        /// <summary>The length of the log with the entry that the sender's last batch has, or would have if it wrote.</summary>
         public int End { get; set; }
 
         public int HeardAt { get; set; }

@@ -32,6 +32,8 @@ internal sealed class Leader
 
     public Term<Entry> Term => _term;
 
+    public Stamp Stamp => _stamp;
+
     /// <summary>Runs an operation, and replies with the container of its key. One that cannot load its key in time gets no reply.</summary>
     public IEnumerable<int> Run(Operation operation, Action<Container> reply)
     {
@@ -175,7 +177,7 @@ internal sealed class Leader
 
     private void StartLoad(Name[] names)
     {
-        if (_loads.TryGetValue(names[0], out var pending) && _network.Now - pending.AskedAt < 9)
+        if (_loads.TryGetValue(names[0], out var pending) && _network.Now - pending.AskedAt < _world.LoadTimeout)
         {
             return;
         }
@@ -184,18 +186,20 @@ internal sealed class Leader
         _loads[names[0]] = load;
         var number = _broken == BrokenRecord.LoadNamesNoNumber ? 0 : _number;
         var owner = _network.OneOf(RecordWorld.Owners);
-        _network.Call<Copy>(_term.Node, owner, Answer, copy => FinishLoad(names[0], load, copy));
+        _network.Call<Copy?>(_term.Node, owner, Answer, copy => FinishLoad(names[0], load, copy));
 
-        void Answer(Action<Copy> reply)
+        void Answer(Action<Copy?> reply)
         {
-            if (_world.Members[owner].Copy.Position >= number)
+            var copy = _world.Members[owner].Copy;
+            reply(copy.Position >= number ? copy.Clone() : null);
+            if (copy.Hints.Exists(hint => load.Names.Contains(hint.Name)))
             {
-                reply(_world.Members[owner].Copy.Clone());
+                _world.MaybeLoseDisk(owner);
             }
         }
     }
 
-    private void FinishLoad(Name key, Load load, Copy copy)
+    private void FinishLoad(Name key, Load load, Copy? copy)
     {
         if (_term.IsOver || !ReferenceEquals(_loads.GetValueOrDefault(key), load))
         {
@@ -203,6 +207,11 @@ internal sealed class Leader
         }
 
         _loads.Remove(key);
+        if (copy is null)
+        {
+            return;
+        }
+
         var hinted = load.Names.Where(name => copy.Hints.Exists(hint => hint.Name == name)).Select(name => (name, copy.Read(name))).ToList();
         if (hinted.Count > 0 && _broken != BrokenRecord.LoadIgnoresHint)
         {

@@ -10,19 +10,22 @@ internal sealed partial class RecordWorld
 
     private readonly List<Operation> _operations = [];
     private ulong _puts;
+    private int _breakOffPercent;
 
     private void StartClients()
     {
         var names = Network.OneOf<Name[]>([Name.Text], [Name.X, Name.Y], [Name.Text, Name.X, Name.Y]);
-        var quorumPercent = Network.OneOf(0, 40);
-        var mergePercent = Network.OneOf(0, 5, 25);
+        _breakOffPercent = Network.OneOf(0, 20, 90);
+        var quorumPercent = Network.OneOf(0, 50);
+        var mergePercent = Network.OneOf(0, 10, 50);
+        Network.Every(Network.OneOf(6, 40), () => Look(Network.OneOf(names)));
         Network.Every(
-            Network.OneOf(5, 12, 25),
+            Network.OneOf(5, 12, 30),
             () =>
             {
                 var node = Network.Below(Network.Size);
                 var name = Network.OneOf(names);
-                var verb = Network.OneOf(Verb.Read, Verb.Put, Verb.Remove);
+                var verb = Network.OneOf(Verb.Read, Verb.Put, Verb.Put, Verb.Remove, Verb.Remove);
                 if (Network.IsCalm || !Network.IsUp(node) || _puts == PutsMax)
                 {
                     return;
@@ -42,6 +45,14 @@ internal sealed partial class RecordWorld
                 }
             }
         );
+    }
+
+    private void Look(Name name)
+    {
+        if (!Network.IsCalm)
+        {
+            RunThroughLog(Network.Below(Network.Size), Verb.Read, name);
+        }
     }
 
     private Operation Begin(Way way, Verb verb, Name name)
@@ -115,6 +126,11 @@ internal sealed partial class RecordWorld
             Finish(read);
             if (verb != Verb.Read)
             {
+                if (!Network.IsCalm && Network.In(10))
+                {
+                    _log.ElectAnybody();
+                }
+
                 Network.After(1 + Network.Below(30), () => Network.Start(WriteAtQuorum(node, verb, record)));
             }
         }
@@ -175,7 +191,7 @@ internal sealed partial class RecordWorld
         foreach (var target in targets)
         {
             yield return 1 + Network.Below(3);
-            if (!Write(node, target, write, records) || Network.In(15))
+            if (!Write(node, target, write, records) || Network.In(_breakOffPercent))
             {
                 yield break;
             }

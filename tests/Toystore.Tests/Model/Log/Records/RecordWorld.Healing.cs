@@ -9,9 +9,9 @@ internal sealed partial class RecordWorld
 
     private void StartHealing()
     {
-        var hintPercent = Network.OneOf(3, 20, 80);
+        var hintPercent = Network.OneOf(2, 20, 100);
         var handoffPercent = Network.OneOf(5, 50);
-        var exchangePercent = Network.OneOf(0, 10, 50);
+        var exchangePercent = Network.OneOf(5, 30, 100);
         Network.Every(4, () => Sometimes(hintPercent, () => DeliverToLog(Network.OneOf(Owners))));
         Network.Every(4, () => Sometimes(handoffPercent, () => DeliverToOwner(Network.OneOf(3, 4))));
         Network.Every(10, () => Sometimes(exchangePercent, () => Network.Start(Exchange(Network.Shuffled(Owners)[..2], static () => { }))));
@@ -38,6 +38,11 @@ internal sealed partial class RecordWorld
             var container = member.Copy.Read(name);
             var delivered = Broken == BrokenRecord.DeliveryDropsLaterHints ? Container.Absent(new HybridTime(ulong.MaxValue)) : container;
             GiveToLog(owner, name, container, member.Stamp, () => member.Copy.NoteLogged(name, delivered));
+        }
+
+        if (member.Copy.Hints.Count > 0)
+        {
+            MaybeLoseDisk(owner);
         }
     }
 

@@ -26,7 +26,7 @@ internal sealed partial class RecordWorld
         var last = Members[0].Copy.Read(Name.Text).LastWrite;
         if (last is not null && Versions.ValueOf(last) is not null)
         {
-            if (_operations.Find(write => write is { Name: Name.Text, End: not null } && write.Time > last.Dot.Time) is { } later)
+            if (_operations.Find(write => write.Name == Name.Text && write.End < _settledAt && write.Time > last.Dot.Time) is { } later)
             {
                 return $"an older write wins: {last.Dot} against {later}";
             }

@@ -27,12 +27,16 @@ internal sealed partial class RecordWorld
         Interval = Network.OneOf(3, 20, 80);
         EvictionPercent = Network.OneOf(0, 5, 50);
         StreamPause = Network.OneOf(2, 2, 10);
-        _lags = Network.OneOf<int[]>([0], [0, 0, 10], [0, 0, 0, 0, 200]);
-        _disksToLose = Network.Below(2);
+        _lags = Network.OneOf<int[]>([0], [0, 0, 10], [0, 0, 0, 200]);
+        _disksToLose = Network.OneOf(0, 1, 1);
+        LoadTimeout = Network.OneOf(9, 200);
         Members = [.. Enumerable.Range(0, Network.Size).Select(_ => new Member(Network) { Lag = Network.OneOf(_lags) })];
-        Network.Crashed += Crash;
-        Network.Every(Network.OneOf(20, 60), Disturb);
+        Network.Crashed += node => Members[node].Crash();
+        Network.Every(Network.OneOf(15, 40, 150), Disturb);
+        Network.Every(40, () => MaybeLoseDisk(Network.OneOf(Owners)));
+        Network.Every(40, () => Members[Network.Below(Network.Size)].Lag = Network.OneOf(_lags));
         Network.Every(Network.OneOf(5, 40), CutRecords);
+        Network.Every(1, () => HearStamp(Network.Below(Network.Size)));
         StartClients();
         StartHealing();
     }
@@ -46,6 +50,9 @@ internal sealed partial class RecordWorld
     /// <summary>The ticks for which the slot stays dirty.</summary>
     public int Interval { get; private set; }
 
+    /// <summary>The ticks after which the leader gives a load up.</summary>
+    public int LoadTimeout { get; }
+
     public int EvictionPercent { get; private set; }
 
     /// <summary>The most ticks between two messages of the stream.</summary>
@@ -58,7 +65,7 @@ internal sealed partial class RecordWorld
     public static string? Run(ulong seed, BrokenRecord broken, Action<string>? trace = null)
     {
         var world = new RecordWorld(seed, broken, trace);
-        world.Network.Run(600);
+        world.Network.Run(400);
         world.Network.Calm();
         var stuck = world.Settle();
         return Judge.Violation(world._operations, world._settledAt) ?? stuck;
@@ -67,9 +74,26 @@ internal sealed partial class RecordWorld
     public HybridTime FloorKnownTo(int node) =>
         Owners.Where(owner => Network.Reaches(node, owner)).Select(owner => Members[owner].Copy.Floor).DefaultIfEmpty().Max();
 
+    /// <summary>Loses an owner's disk by chance, above all if no other has one of its versions.</summary>
+    public void MaybeLoseDisk(int node)
+    {
+        var isOnlyHolder = Members[node].Copy.Hints.Exists(hint => Owners.Count(owner => Members[owner].Copy.Read(hint.Name).Context.Covers(hint.Dot)) == 1);
+        if (Network.IsCalm || _disksToLose == 0 || !Network.In(isOnlyHolder ? 60 : 1))
+        {
+            return;
+        }
+
+        _disksToLose--;
+        Network.Say?.Invoke($"n{node} gets a new disk");
+        Network.Crash(node, 5);
+        Members[node].Wipe();
+        Members[node].RefillsFrom.UnionWith(Owners.Where(owner => owner != node));
+    }
+
     private void AskLeader<T>(int node, Action<Leader, Action<T>> serve, Action<T> receive)
     {
-        var target = _log.LeaderKnownTo(node);
+        var deposed = Array.Find(_leaders, leader => leader is { Term.IsOver: false } && leader.Term != _log.Latest);
+        var target = deposed is not null && Network.In(50) ? deposed.Term.Node : _log.LeaderKnownTo(node);
         Network.Call(node, target, Serve, receive);
 
         void Serve(Action<T> reply)
@@ -78,6 +102,16 @@ internal sealed partial class RecordWorld
             {
                 serve(leader, reply);
             }
+        }
+    }
+
+    // The stamp comes with any message of the leader.
+    private void HearStamp(int node)
+    {
+        var from = _log.LeaderKnownTo(node);
+        if (Network.Reaches(from, node) && _leaders[from] is { Term.IsOver: false } leader)
+        {
+            Members[node].Stamp = leader.Stamp;
         }
     }
 
@@ -93,29 +127,9 @@ internal sealed partial class RecordWorld
 
     private void Disturb()
     {
-        if (Network.IsCalm)
-        {
-            return;
-        }
-
-        if (_disksToLose == 0 || !Network.In(25))
+        if (!Network.IsCalm)
         {
             _log.Disturb();
-            return;
         }
-
-        // The most harmful disk to lose has a version that the log lacks.
-        var node = Network.Shuffled(Owners).MaxBy(owner => Members[owner].Copy.Hints.Count);
-        _disksToLose--;
-        Network.Say?.Invoke($"n{node} gets a new disk");
-        Network.Crash(node, 5);
-        Members[node].Wipe();
-        Members[node].RefillsFrom.UnionWith(Owners.Where(owner => owner != node));
-    }
-
-    private void Crash(int node)
-    {
-        Members[node].Crash();
-        Members[node].Lag = Network.OneOf(_lags);
     }
 }
