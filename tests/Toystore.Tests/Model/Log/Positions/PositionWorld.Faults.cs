@@ -13,25 +13,22 @@ internal sealed partial class PositionWorld
         _mayLoseData = Network.In(10);
         var lossPercent = _mayLoseData ? 50 : Network.OneOf(0, 20, 50);
         Network.Crashed += LoseUnsynced;
-        Network.Every(
-            Network.OneOf(15, 40),
-            () =>
+        Network.Every(Network.OneOf(15, 40), () =>
+        {
+            if (Network.IsCalm)
             {
-                if (Network.IsCalm)
-                {
-                    return;
-                }
-
-                if (Network.In(lossPercent))
-                {
-                    LoseData(Network.Below(Network.Size));
-                }
-                else
-                {
-                    Log.Disturb();
-                }
+                return;
             }
-        );
+
+            if (Network.In(lossPercent))
+            {
+                LoseData(Network.Below(Network.Size));
+            }
+            else
+            {
+                Log.Disturb();
+            }
+        });
     }
 
     private void LoseUnsynced(int node)

@@ -111,7 +111,10 @@ internal sealed partial class PositionWorld
 
         bool HasLastAnswers(int slot) =>
             CopiesOf(slot).All(copy => copy.Values.SequenceEqual(CopiesOf(slot).First().Values))
-            && (_hasReportedLoss || _answered.All(answer => answer.Slot != slot || answer.Value <= CopiesOf(slot).First().Values[answer.Key]));
+            && (
+                _hasReportedLoss
+                || _answered.All(answer => answer.Slot != slot || answer.Value <= CopiesOf(slot).First().Values[answer.Key])
+            );
     }
 
     private bool ServesAllKeys()

@@ -11,16 +11,13 @@ internal sealed partial class PositionWorld
     {
         _exchangeStep = Network.OneOf(1, 1, 4, 30);
         var repairPercent = Network.OneOf(3, 15, 60);
-        Network.Every(
-            2,
-            () =>
+        Network.Every(2, () =>
+        {
+            if (Network.IsCalm || Network.In(repairPercent))
             {
-                if (Network.IsCalm || Network.In(repairPercent))
-                {
-                    Network.Start(Repair(Network.Below(Network.Size), Network.Below(Slots)));
-                }
+                Network.Start(Repair(Network.Below(Network.Size), Network.Below(Slots)));
             }
-        );
+        });
 
         var learnPercent = Network.OneOf(20, 50, 100);
         Network.Every(3, () => Learn(Network.Below(Network.Size), learnPercent));

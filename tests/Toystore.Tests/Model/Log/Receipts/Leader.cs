@@ -197,8 +197,14 @@ internal sealed class Leader
         _term.Append(
             new Entry.Checkpoint(
                 [.. List],
-                [.. _accounts.Where(static each => each.Value.End > 0).Select(static each => (each.Key, each.Value.Lowest, each.Value.End))],
-                _broken == BrokenReceipt.CheckpointWithoutReceipts ? [] : [.. _accounts.Values.SelectMany(static each => each.Logged.Values)],
+                [
+                    .. _accounts
+                        .Where(static each => each.Value.End > 0)
+                        .Select(static each => (each.Key, each.Value.Lowest, each.Value.End)),
+                ],
+                _broken == BrokenReceipt.CheckpointWithoutReceipts
+                    ? []
+                    : [.. _accounts.Values.SelectMany(static each => each.Logged.Values)],
                 _broken == BrokenReceipt.CheckpointWithoutHorizon ? 0 : _horizon
             )
         );

@@ -87,7 +87,10 @@ internal sealed class ReceiptWorld
             _senders[node] = new Sender(this, NextId(), node);
         }
 
-        Operation[] operations = [.. Enumerable.Range(0, 1 + Network.Below(3)).Select(_ => new Operation(NextId(), Network.In(_pushPercent)))];
+        Operation[] operations =
+        [
+            .. Enumerable.Range(0, 1 + Network.Below(3)).Select(_ => new Operation(NextId(), Network.In(_pushPercent))),
+        ];
         _calls.Add(_senders[node]!.Submit(operations));
         return _calls[^1];
     }

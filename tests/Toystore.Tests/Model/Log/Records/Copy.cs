@@ -52,7 +52,8 @@ internal sealed class Copy
         }
     }
 
-    public void NoteLogged(Name name, Container container) => Hints.RemoveAll(hint => hint.Name == name && container.Context.Covers(hint.Dot));
+    public void NoteLogged(Name name, Container container) =>
+        Hints.RemoveAll(hint => hint.Name == name && container.Context.Covers(hint.Dot));
 
     public void RaiseFloorAndSweep(HybridTime floor)
     {
@@ -64,5 +65,12 @@ internal sealed class Copy
         _records = [.. Versions.All.Select(name => Read(name).Swept(default, lastWriteWins: false))];
     }
 
-    public Copy Clone() => new() { _records = [.. _records], Position = Position, Floor = Floor, Hints = [.. Hints] };
+    public Copy Clone() =>
+        new()
+        {
+            _records = [.. _records],
+            Position = Position,
+            Floor = Floor,
+            Hints = [.. Hints],
+        };
 }

@@ -28,7 +28,9 @@ internal static class Judge
                     return $"a value is missing: {Versions.Describe(lost)} in {view}";
                 }
 
-                var gone = Union(answered, view, settledAt, other => other.Replaced | (known.GetValueOrDefault(other) & ~(other.Seen ?? 0)));
+                var gone = Union(answered, view, settledAt, other =>
+                    other.Replaced | (known.GetValueOrDefault(other) & ~(other.Seen ?? 0))
+                );
                 if ((gone & view.Seen!.Value) != 0)
                 {
                     return $"a value is back: {Versions.Describe(gone & view.Seen.Value)} in {view}";

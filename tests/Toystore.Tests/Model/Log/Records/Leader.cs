@@ -212,7 +212,10 @@ internal sealed class Leader
             return;
         }
 
-        var hinted = load.Names.Where(name => copy.Hints.Exists(hint => hint.Name == name)).Select(name => (name, copy.Read(name))).ToList();
+        var hinted = load
+            .Names.Where(name => copy.Hints.Exists(hint => hint.Name == name))
+            .Select(name => (name, copy.Read(name)))
+            .ToList();
         if (hinted.Count > 0 && _broken != BrokenRecord.LoadIgnoresHint)
         {
             if (load.Stamp != _stamp && _broken != BrokenRecord.LoadOutlivesBarrier)

@@ -19,32 +19,29 @@ internal sealed partial class RecordWorld
         var quorumPercent = Network.OneOf(0, 50);
         var mergePercent = Network.OneOf(0, 10, 50);
         Network.Every(Network.OneOf(6, 40), () => Look(Network.OneOf(names)));
-        Network.Every(
-            Network.OneOf(5, 12, 30),
-            () =>
+        Network.Every(Network.OneOf(5, 12, 30), () =>
+        {
+            var node = Network.Below(Network.Size);
+            var name = Network.OneOf(names);
+            var verb = Network.OneOf(Verb.Read, Verb.Put, Verb.Put, Verb.Remove, Verb.Remove);
+            if (Network.IsCalm || !Network.IsUp(node) || _puts == PutsMax)
             {
-                var node = Network.Below(Network.Size);
-                var name = Network.OneOf(names);
-                var verb = Network.OneOf(Verb.Read, Verb.Put, Verb.Put, Verb.Remove, Verb.Remove);
-                if (Network.IsCalm || !Network.IsUp(node) || _puts == PutsMax)
-                {
-                    return;
-                }
-
-                if (verb != Verb.Read && Network.In(_log.ReachesMajority(node) ? mergePercent : 70))
-                {
-                    Network.Start(Merge(node, verb, name));
-                }
-                else if (name == Name.Text && Network.In(quorumPercent))
-                {
-                    Network.Start(ReadAndWriteAtQuorums(node, verb));
-                }
-                else
-                {
-                    RunThroughLog(node, verb, name);
-                }
+                return;
             }
-        );
+
+            if (verb != Verb.Read && Network.In(_log.ReachesMajority(node) ? mergePercent : 70))
+            {
+                Network.Start(Merge(node, verb, name));
+            }
+            else if (name == Name.Text && Network.In(quorumPercent))
+            {
+                Network.Start(ReadAndWriteAtQuorums(node, verb));
+            }
+            else
+            {
+                RunThroughLog(node, verb, name);
+            }
+        });
     }
 
     private void Look(Name name)
@@ -169,7 +166,8 @@ internal sealed partial class RecordWorld
     // The fallback reads one owner, if it reaches any, and writes to two nodes.
     private IEnumerable<int> Merge(int node, Verb verb, Name name)
     {
-        var targets = Network.Shuffled(Enumerable.Range(0, Network.Size).Where(other => Network.Reaches(node, other)))
+        var targets = Network
+            .Shuffled(Enumerable.Range(0, Network.Size).Where(other => Network.Reaches(node, other)))
             .OrderByDescending(Owners.Contains)
             .Take(2)
             .ToList();

@@ -190,7 +190,9 @@ internal sealed partial class RecordWorld
 
     private IEnumerable<Dot> UncutDotsAt(int node)
     {
-        var entries = _leaders[node] is { Term.IsOver: false } leader ? leader.Term.Entries : _log.EntriesAt(node, _log.LengthsAt(node).Length);
+        var entries = _leaders[node] is { Term.IsOver: false } leader
+            ? leader.Term.Entries
+            : _log.EntriesAt(node, _log.LengthsAt(node).Length);
         var uncut = entries.Reverse().TakeWhile(entry => entry is not Entry.Records records || records.Number > Cut).ToList();
         var effects = uncut.OfType<Entry.Effects>().SelectMany(static entry => entry.Writes).Select(static effect => effect.Version);
         var stored = uncut.OfType<Entry.Records>().SelectMany(static entry => entry.Containers.Values);

@@ -39,7 +39,9 @@ internal sealed partial class RecordWorld
     private bool ShowsTheCopies(Name name) =>
         Complete(Verb.Read, name) is { } read
         && Owners.All(owner => Versions.Shown(name, Members[owner].Copy.Read) == read.Seen)
-        && Owners.All(owner => Versions.OfKey(name).All(each => Members[owner].Copy.Read(each).Digest == Members[0].Copy.Read(each).Digest));
+        && Owners.All(owner =>
+            Versions.OfKey(name).All(each => Members[owner].Copy.Read(each).Digest == Members[0].Copy.Read(each).Digest)
+        );
 
     // A field whose head was lost does not show, and only a put replaces it.
     private bool IsPurged()

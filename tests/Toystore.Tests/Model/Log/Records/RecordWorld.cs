@@ -77,7 +77,8 @@ internal sealed partial class RecordWorld
     /// <summary>Loses an owner's disk by chance, above all if no other has one of its versions.</summary>
     public void MaybeLoseDisk(int node)
     {
-        var isOnlyHolder = Members[node].Copy.Hints.Exists(hint => Owners.Count(owner => Members[owner].Copy.Read(hint.Name).Context.Covers(hint.Dot)) == 1);
+        var isOnlyHolder = Members[node]
+            .Copy.Hints.Exists(hint => Owners.Count(owner => Members[owner].Copy.Read(hint.Name).Context.Covers(hint.Dot)) == 1);
         if (Network.IsCalm || _disksToLose == 0 || !Network.In(isOnlyHolder ? 60 : 1))
         {
             return;

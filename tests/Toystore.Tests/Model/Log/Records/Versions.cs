@@ -51,5 +51,6 @@ internal static class Versions
 
     public static Container Replace(Container record, Sibling version) => record.Put(version, record.Context);
 
-    public static string Describe(UInt128 set) => $"[{string.Join(' ', Enumerable.Range(0, 128).Where(put => (set & Bit((ulong)put)) != 0))}]";
+    public static string Describe(UInt128 set) =>
+        $"[{string.Join(' ', Enumerable.Range(0, 128).Where(put => (set & Bit((ulong)put)) != 0))}]";
 }
