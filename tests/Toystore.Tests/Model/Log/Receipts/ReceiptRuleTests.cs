@@ -8,6 +8,22 @@ public sealed class ReceiptRuleTests
         Seeds.AssertNoViolation(100, static (seed, trace) => ReceiptWorld.Run(seed, BrokenReceipt.Nothing, trace));
 
     [Theory]
+    [InlineData(BrokenReceipt.ReceiptsAreNotReplayed, 0, "a push runs twice")]
+    [InlineData(BrokenReceipt.ParkedWithoutReceipt, 0, "a push runs twice")]
+    [InlineData(BrokenReceipt.ReceiptIsAnsweredAtOnce, 4, "an answered push is lost")]
+    [InlineData(BrokenReceipt.LowestIsIgnored, 5, "a push runs twice")]
+    [InlineData(BrokenReceipt.LowestIsNotLogged, 240, "pushes are out of order")]
+    [InlineData(BrokenReceipt.PredecessorIsIgnored, 0, "replies are out of order")]
+    [InlineData(BrokenReceipt.EarlierReadsAreNotLogged, 5, "replies are out of order")]
+    [InlineData(BrokenReceipt.RepliesAreTakenInAnyOrder, 89, "replies are out of order")]
+    [InlineData(BrokenReceipt.ReplyOfOlderTermIsTaken, 170, "replies are out of order")]
+    [InlineData(BrokenReceipt.CheckpointWithoutReceipts, 0, "a push runs twice")]
+    [InlineData(BrokenReceipt.CheckpointWithoutHorizon, 26, "a push runs twice")]
+    [InlineData(BrokenReceipt.HorizonIsIgnored, 4, "a push runs twice")]
+    [InlineData(BrokenReceipt.RetryNamesNewIndex, 5, "a push runs twice")]
+    [InlineData(BrokenReceipt.FirstTryIsUnknown, 0, "a batch is not answered without any fault")]
+    [InlineData(BrokenReceipt.MergesWithOpenTry, 0, "a push runs twice")]
+    [InlineData(BrokenReceipt.SendersAreKept, 0, "receipts stay")]
     public void Leaving_out_a_rule_causes_a_violation(BrokenReceipt broken, int pinned, string violation)
     {
         Seeds.AssertViolation(violation, (ulong)pinned, seed => ReceiptWorld.Run(seed, broken));
