@@ -1,6 +1,6 @@
 namespace Toystore.Tests.Model.Log;
 
-/// <summary>Five nodes under a seeded schedule of crashes, partitions and late messages. Time is in ticks; a message takes 1 to 3.</summary>
+/// <summary>Five nodes under a seeded schedule of crashes, partitions and late messages. A message takes 1 to 3 ticks.</summary>
 internal sealed class Network
 {
     public const int Size = 5;

@@ -28,7 +28,7 @@ internal sealed class Leader
         _network.Start(CutRepeatedly());
     }
 
-    /// <summary>Reads or increments a key, and replies with its value. An operation that cannot load its key in time gets no reply.</summary>
+    /// <summary>Reads or increments a key, and replies with its value. There is no reply if the load takes too long.</summary>
     public IEnumerable<int> Run(int slot, int key, bool increments, Action<int> reply)
     {
         for (var tries = 0; !_memory.ContainsKey((slot, key)); tries++)

@@ -20,6 +20,7 @@ public sealed class ReceiptRuleTests
     [InlineData(BrokenReceipt.CheckpointWithoutReceipts, 0, "a push runs twice")]
     [InlineData(BrokenReceipt.CheckpointWithoutHorizon, 26, "a push runs twice")]
     [InlineData(BrokenReceipt.HorizonIsIgnored, 4, "a push runs twice")]
+    [InlineData(BrokenReceipt.ReadsDoNotRaiseHorizon, 5098, "replies are out of order")]
     [InlineData(BrokenReceipt.RetryNamesNewIndex, 5, "a push runs twice")]
     [InlineData(BrokenReceipt.FirstTryIsUnknown, 0, "a batch is not answered without any fault")]
     [InlineData(BrokenReceipt.MergesWithOpenTry, 0, "a push runs twice")]

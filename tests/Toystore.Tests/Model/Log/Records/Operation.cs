@@ -21,7 +21,7 @@ internal sealed class Operation(Way way, Verb verb, Name name, ulong value, int 
     /// <summary>The time of the answer; null if the outcome is unknown.</summary>
     public int? End { get; set; }
 
-    /// <summary>The values that the whole key showed before this operation; null for a stale read, and for a write outside the log.</summary>
+    /// <summary>The values that the whole key showed before this operation; null for a write outside the log.</summary>
     public UInt128? Seen { get; set; }
 
     /// <summary>The values that a write has seen and replaced.</summary>
