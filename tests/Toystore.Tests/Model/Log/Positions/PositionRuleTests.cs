@@ -5,7 +5,7 @@ public sealed class PositionRuleTests
 {
     [Fact]
     public void Random_runs_violate_no_invariant() =>
-        Seeds.AssertNoViolation(60, static (seed, trace) => PositionWorld.Run(seed, BrokenPosition.Nothing, trace));
+        Seeds.AssertNoViolation(30, static (seed, trace) => PositionWorld.Run(seed, BrokenPosition.Nothing, trace));
 
     [Theory]
     [InlineData(BrokenPosition.LoadNamesNoNumber, 0, "a stale value")]

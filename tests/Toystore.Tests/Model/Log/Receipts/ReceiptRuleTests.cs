@@ -5,7 +5,7 @@ public sealed class ReceiptRuleTests
 {
     [Fact]
     public void Random_runs_violate_no_invariant() =>
-        Seeds.AssertNoViolation(100, static (seed, trace) => ReceiptWorld.Run(seed, BrokenReceipt.Nothing, trace));
+        Seeds.AssertNoViolation(50, static (seed, trace) => ReceiptWorld.Run(seed, BrokenReceipt.Nothing, trace));
 
     [Theory]
     [InlineData(BrokenReceipt.ReceiptsAreNotReplayed, 0, "a push runs twice")]

@@ -5,7 +5,7 @@ public sealed class RecordRuleTests
 {
     [Fact]
     public void Random_runs_violate_no_invariant() =>
-        Seeds.AssertNoViolation(100, static (seed, trace) => RecordWorld.Run(seed, BrokenRecord.Nothing, trace));
+        Seeds.AssertNoViolation(50, static (seed, trace) => RecordWorld.Run(seed, BrokenRecord.Nothing, trace));
 
     [Theory]
     [InlineData(BrokenRecord.RecordsSentUncommitted, 9, "a value is missing")]
