@@ -243,7 +243,7 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
         var first = Keep(feed.Start("Toystore.Locks", "1000"));
         await Polling.UntilAsync(
             "the first holds the lock",
-            () => first.Text.Contains('\n', StringComparison.Ordinal) || !server.IsRunning,
+            () => first.Text.Contains("Holding the lock", StringComparison.Ordinal) || !server.IsRunning,
             Cancel
         );
         first.Pause();

@@ -12,8 +12,10 @@ internal sealed class MutatedTree : IDisposable
         "src/Toystore.Abstractions",
         "src/Toystore.Commands",
         "src/Toystore.Core",
+        "src/Toystore.Queues",
         "src/Toystore.Storage",
         "src/Toystore.Node",
+        "src/Toystore.Testing",
         "tests/Toystore.Simulation",
     ];
     private static readonly string[] Files =
