@@ -84,6 +84,7 @@ public sealed class OneClickTests : RealProcessTests
 
         // This button is disabled while it works.
         await visit.PressAsync("Zone…");
+        await visit.SeesAsync(visit.Page.Locator(".mud-dialog:focus-within")); // a dialog takes the focus a moment after it opens
         await visit.PressAsync("Show the plan");
         await visit.SeesAsync("Nothing to change.");
         await Assertions.Expect(visit.Button("Show the plan")).ToBeFocusedAsync(new() { Timeout = (float)Browser.Limit.TotalMilliseconds });
