@@ -5,6 +5,7 @@ using Toystore.EndToEnd.Processes;
 namespace Toystore.EndToEnd.Access;
 
 /// <summary>Keys of a cluster that works meanwhile.</summary>
+[FullCheck]
 public sealed class KeyRotationTests : RealProcessTests
 {
     [Fact]

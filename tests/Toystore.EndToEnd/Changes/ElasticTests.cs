@@ -107,6 +107,7 @@ public sealed class ElasticTests : RealProcessTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task A_relayout_under_load_leaves_fewer_owner_sets_and_loses_no_write()
     {
         var cluster = await StartClusterAsync(new ClusterShape(4) { Durability = "os" });

@@ -5,6 +5,7 @@ using Toystore.EndToEnd.Redis;
 namespace Toystore.EndToEnd.Changes;
 
 /// <summary>A cluster that has grown from one node by <c>--join</c>. Only that first node is given the cluster key.</summary>
+[FullCheck]
 public sealed class FirstNodeTests : RealProcessTests
 {
     private const string Token = "a-token-that-nobody-guesses";

@@ -32,6 +32,7 @@ public sealed class JoinTests : RealProcessTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task Nodes_that_join_at_the_same_time_each_get_an_id_of_their_own()
     {
         var cluster = await StartClusterAsync(new ClusterShape(2) { Durability = "os" });
@@ -58,6 +59,7 @@ public sealed class JoinTests : RealProcessTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [FullCheck]
     public async Task A_second_process_with_the_id_of_a_member_serves_nothing_until_the_member_moves_there(bool hasCopy)
     {
         var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });
@@ -89,6 +91,7 @@ public sealed class JoinTests : RealProcessTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task A_removed_member_rejoins_under_a_new_id_and_revives_no_deleted_key()
     {
         var cluster = await StartClusterAsync(new ClusterShape(4));

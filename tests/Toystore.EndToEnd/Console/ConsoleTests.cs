@@ -10,6 +10,7 @@ public sealed class ConsoleTests : RealProcessTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [FullCheck]
     public async Task The_first_paint_already_has_the_final_colours(bool isDark)
     {
         var cluster = await StartClusterAsync(new ClusterShape(1));
@@ -31,6 +32,7 @@ public sealed class ConsoleTests : RealProcessTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task A_chart_shows_its_values_at_the_time_chosen_with_the_pointer_or_the_arrow_keys()
     {
         var cluster = await StartClusterAsync(new ClusterShape(1));
@@ -87,6 +89,7 @@ public sealed class ConsoleTests : RealProcessTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task A_page_whose_own_node_dies_says_so_and_goes_on_through_another()
     {
         var cluster = await StartClusterAsync(new ClusterShape(3));
@@ -111,6 +114,7 @@ public sealed class ConsoleTests : RealProcessTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task A_page_reloads_when_its_only_node_returns_even_after_Blazor_has_given_up()
     {
         var cluster = await StartClusterAsync(new ClusterShape(1));
@@ -187,6 +191,7 @@ public sealed class ConsoleTests : RealProcessTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task A_node_that_is_gone_for_good_is_replaced_and_the_plan_is_shown_first()
     {
         var cluster = await StartClusterAsync(new ClusterShape(4));
@@ -220,6 +225,7 @@ public sealed class ConsoleTests : RealProcessTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task A_ring_of_a_hundred_members_is_drawn_after_a_login_with_the_token()
     {
         var cluster = await StartClusterAsync(new ClusterShape(1) { N = 1, Token = "a-token-that-nobody-guesses" });

@@ -15,6 +15,7 @@ public sealed class InsightTests : RealProcessTests
     private const string Script = "local n = 0 for i = 1, 3e6 do n = n + i % 7 end return 1";
 
     [Fact]
+    [FullCheck]
     public async Task The_slowest_hottest_and_biggest_keys_top_their_reports_in_the_CLI_HTTP_and_the_console()
     {
         var cluster = NewCluster(new ClusterShape(3) { Durability = "os" });

@@ -5,6 +5,7 @@ using Toystore.Queues;
 namespace Toystore.EndToEnd.Console;
 
 /// <summary>An operator finds one job among thousands, in a real browser.</summary>
+[FullCheck]
 public sealed class JobListTests : RealProcessTests
 {
     private const string Shop = "queues/queue?name=shop";

@@ -3,6 +3,7 @@ using System.Text;
 namespace Toystore.EndToEnd.Console;
 
 /// <summary>A key's card changes only what the visitor has changed, and only in the state that it has shown.</summary>
+[FullCheck]
 public sealed class KeyEditingTests : KeyPageTests
 {
     private const string Document = """{"id":7,"name":"Ann 😀","city":"K\u00f6ln"}""";

@@ -3,6 +3,7 @@ using Microsoft.Playwright;
 namespace Toystore.EndToEnd.Console;
 
 /// <summary>The pages about keys show what was asked for, all of it, and in view.</summary>
+[FullCheck]
 public sealed class KeyFindingTests : KeyPageTests
 {
     [Fact]

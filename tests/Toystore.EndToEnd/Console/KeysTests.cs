@@ -84,6 +84,7 @@ public sealed class KeysTests : RealProcessTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task The_keys_page_preserves_spaces_in_names_and_binary_values_and_can_refresh_its_list()
     {
         var cluster = await StartClusterAsync(new ClusterShape(1));
@@ -160,6 +161,7 @@ public sealed class KeysTests : RealProcessTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task An_old_page_a_double_click_and_a_long_paste_destroy_nothing()
     {
         var cluster = await StartClusterAsync(new ClusterShape(1) { Durability = "os" });

@@ -5,6 +5,7 @@ using Toystore.EndToEnd.Dev;
 namespace Toystore.EndToEnd.Console;
 
 /// <summary>The pages Play and Backups of a local cluster that has users or faults, in a real browser.</summary>
+[FullCheck]
 public sealed class LocalFaultTests : LocalClusterTests
 {
     private Uri First => new($"http://{Members()[0].Http}");

@@ -55,6 +55,7 @@ public sealed class LoginTests : RealProcessTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task A_user_added_with_the_defaults_reads_all_keys_and_a_comma_separates_patterns()
     {
         var cluster = await StartWithAdminAsync(nodes: 1);

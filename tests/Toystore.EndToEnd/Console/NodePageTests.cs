@@ -4,6 +4,7 @@ using Toystore.EndToEnd.Processes;
 namespace Toystore.EndToEnd.Console;
 
 /// <summary>The dialogs that change a member, and the manual, in a real browser.</summary>
+[FullCheck]
 public sealed class NodePageTests : RealProcessTests
 {
     [Fact]

@@ -4,6 +4,7 @@ using Toystore.EndToEnd.Processes;
 namespace Toystore.EndToEnd.Console;
 
 /// <summary>One click is one action, and the keyboard keeps its place, in a real browser.</summary>
+[FullCheck]
 public sealed class OneClickTests : RealProcessTests
 {
     // The page's own clock spaces the clicks, because a busy machine could stretch a pause between two calls of the test. The second one

@@ -12,6 +12,7 @@ public sealed class OverviewTests : RealProcessTests
     private static readonly ClusterShape OneNode = new(1) { N = 1, Durability = "os" };
 
     [Fact]
+    [FullCheck]
     public async Task All_is_not_well_when_a_host_has_stopped_and_the_other_is_busy()
     {
         var cluster = await StartClusterAsync(OneNode);
@@ -61,6 +62,7 @@ public sealed class OverviewTests : RealProcessTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task Every_warning_and_every_event_can_be_reached()
     {
         var cluster = await StartClusterAsync(OneNode);
@@ -116,6 +118,7 @@ public sealed class OverviewTests : RealProcessTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task The_lamp_shows_a_drained_node_and_a_node_that_is_alone_promises_no_writes()
     {
         var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });

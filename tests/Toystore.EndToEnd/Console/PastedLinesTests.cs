@@ -3,6 +3,7 @@ using Microsoft.Playwright;
 namespace Toystore.EndToEnd.Console;
 
 /// <summary>A one-line box never joins the lines of a text from the clipboard.</summary>
+[FullCheck]
 public sealed class PastedLinesTests : KeyPageTests
 {
     [Fact]

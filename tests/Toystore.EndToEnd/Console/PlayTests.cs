@@ -73,6 +73,7 @@ public sealed class PlayTests : LocalClusterTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task Somebody_switches_off_the_link_between_regions_and_fills_the_cart_on_both_sides()
     {
         await StartWithAsync(["--regions", "2", "--voters", "east", "--delay", "80ms", "--request-timeout", "5s"]);

@@ -8,6 +8,7 @@ using Toystore.Queues;
 namespace Toystore.EndToEnd.Console;
 
 /// <summary>A team sees a bad deploy on the overview, and deals with it on the page of its queue, in a real browser.</summary>
+[FullCheck]
 public sealed class QueuePageTests : RealProcessTests
 {
     private const string Markup = "<b id=bold>hi</b>";

@@ -26,6 +26,7 @@ public sealed class InitStepsTests : DeploymentTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task The_steps_for_Compose_end_in_encrypted_connections()
     {
         var steps = await InitAsync($"--tls --for compose --announce {Hosts[0]}");
@@ -51,6 +52,7 @@ public sealed class InitStepsTests : DeploymentTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task The_steps_for_Kubernetes_end_in_encrypted_connections()
     {
         var steps = await InitAsync($"--tls --for kubernetes --announce {Hosts[0]}");

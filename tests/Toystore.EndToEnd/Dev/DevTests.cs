@@ -136,6 +136,7 @@ public sealed class DevTests : LocalClusterTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task A_node_is_slow_or_paused_or_loses_its_disk_and_is_well_again()
     {
         var dev = await StartAsync();
@@ -167,6 +168,7 @@ public sealed class DevTests : LocalClusterTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task A_second_cluster_is_refused_and_the_nodes_of_the_first_end_soon_when_dev_itself_is_killed()
     {
         var dev = await StartAsync();

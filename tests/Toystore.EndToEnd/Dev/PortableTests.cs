@@ -10,6 +10,7 @@ public sealed class PortableTests : LocalClusterTests
     private static readonly KeyValuePair<string, string> Portable = new("TOYSTORE_PORTABLE", "1");
 
     [Fact]
+    [FullCheck]
     public async Task A_local_cluster_finds_its_nodes_and_keeps_the_contract()
     {
         var dev = await StartAsync(Portable);

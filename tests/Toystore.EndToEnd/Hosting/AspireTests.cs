@@ -12,6 +12,7 @@ public sealed class AspireTests : RealProcessTests
     private string Data => Path.Combine(Root, "data");
 
     [Fact]
+    [FullCheck]
     public async Task The_app_host_runs_three_nodes_for_both_clients_and_keeps_their_data()
     {
         using var game = new HttpClient { BaseAddress = new Uri($"http://localhost:{_ports[0]}") };

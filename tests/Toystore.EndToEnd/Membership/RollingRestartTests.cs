@@ -68,6 +68,7 @@ public sealed class RollingRestartTests : RealProcessTests
     // Killed, or asked to stop; started again at once, and the next one is chosen before it has caught up.
     [Theory]
     [InlineData(20261123)]
+    [FullCheck]
     public async Task Nothing_acknowledged_is_lost_while_random_nodes_are_restarted_quickly(int seed)
     {
         var random = new Random(seed);

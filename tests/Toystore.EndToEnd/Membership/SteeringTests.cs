@@ -64,6 +64,7 @@ public sealed class SteeringTests : RealProcessTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task A_node_that_stands_still_for_20_s_under_load_is_suspected_and_refutes_and_nothing_is_lost()
     {
         var cluster = await StartClusterAsync(new ClusterShape(5));

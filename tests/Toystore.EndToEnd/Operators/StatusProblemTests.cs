@@ -13,6 +13,7 @@ public sealed class StatusProblemTests : RealProcessTests
     private string ClockFile => Path.Combine(Root, "clock");
 
     [Fact]
+    [FullCheck]
     public async Task A_node_that_is_an_hour_ahead_grants_no_held_lock_and_is_reported()
     {
         var library = await Keep(RunningProcess.Start(Machine.RequireProgram("faketime"), ["-m", "-f", "+0", "printenv", "LD_PRELOAD"]))

@@ -4,6 +4,7 @@ using Toystore.EndToEnd.Processes;
 namespace Toystore.EndToEnd.Packaging;
 
 /// <summary>A restore with the repository's settings, while a source of advisories lists one for a package that it uses.</summary>
+[FullCheck]
 public sealed class AdvisoryTests : RealProcessTests
 {
     [Theory]

@@ -261,6 +261,7 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
     }
 
     [Fact]
+    [FullCheck]
     public async Task A_trimmed_application_logs_in_and_uses_the_client_the_cache_and_a_lock()
     {
         var program = await feed.PublishTrimmedAsync(TrimmedProgram);

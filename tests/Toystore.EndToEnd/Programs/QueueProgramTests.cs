@@ -36,6 +36,7 @@ public sealed class QueueProgramTests : RealProcessTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task Celery_goes_on_through_Sentinel_when_its_own_node_is_killed()
     {
         var folder = await CopyProgramsAsync();

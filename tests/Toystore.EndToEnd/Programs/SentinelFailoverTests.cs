@@ -75,6 +75,7 @@ public sealed class SentinelFailoverTests : LocalClusterTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task A_joining_node_inherits_the_mode_and_a_Sentinel_and_keeps_them()
     {
         var dev = await StartAsync();

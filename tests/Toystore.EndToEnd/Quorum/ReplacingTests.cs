@@ -21,6 +21,7 @@ public sealed class ReplacingTests : RealProcessTests
     );
 
     [Fact]
+    [FullCheck]
     public async Task The_later_of_two_writes_is_what_every_node_shows_although_nodes_are_killed()
     {
         var cluster = await StartClusterAsync(Five);

@@ -159,6 +159,7 @@ public sealed class RedisTests : RealProcessTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [FullCheck]
     public async Task Ioredis_node_redis_and_redis_py_drive_a_cluster_notice_nothing_while_it_grows_and_go_on_when_their_node_dies(
         bool isStandalone
     )

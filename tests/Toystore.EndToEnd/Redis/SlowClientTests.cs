@@ -3,6 +3,7 @@ using Toystore.EndToEnd.Processes;
 namespace Toystore.EndToEnd.Redis;
 
 /// <summary>Redis clients that ask for more than they read, at nodes with the heap that a container of 1 GiB gives them.</summary>
+[FullCheck]
 public sealed class SlowClientTests : RealProcessTests
 {
     private const int Clients = 24;

@@ -5,6 +5,7 @@ namespace Toystore.EndToEnd.Regions;
 
 /// <summary>An operator follows docs/operations/regions.md. The commands are read from that page.</summary>
 [ManyProcessors]
+[FullCheck]
 public sealed class RegionRunbookTests : RealProcessTests
 {
     private static readonly string[] OnABusyMachine = ["--request-timeout", "10s"];

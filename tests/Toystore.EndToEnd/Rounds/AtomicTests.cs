@@ -72,6 +72,7 @@ public sealed class AtomicTests : LocalClusterTests
     }
 
     [Fact]
+    [FullCheck]
     public async Task Increments_and_transfers_stay_atomic_when_the_hub_is_cut_off_one_way()
     {
         const string token = "known-to-all-three-nodes";

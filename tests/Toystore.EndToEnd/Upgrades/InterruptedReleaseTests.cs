@@ -68,6 +68,7 @@ public sealed class InterruptedReleaseTests : KilledClusterTests
 
     [Theory]
     [MemberData(nameof(Releases))]
+    [FullCheck]
     public async Task The_refill_of_a_wiped_node_ends(string release, int level)
     {
         var archive = new ReleasedArchive(release, "refill.tar.br");

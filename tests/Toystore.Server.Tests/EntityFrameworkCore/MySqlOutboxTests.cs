@@ -12,11 +12,13 @@ public sealed class MySqlOutboxTests(MySqlServer server) : ServerOutboxTests<Sho
 }
 
 [Integration]
+[FullCheck]
 public sealed class DemandingMySqlOutboxTests(MySqlServer server)
     : ServerOutboxTests<DemandingShop>(new MySqlDatabase(server)),
         IClassFixture<MySqlServer>;
 
 [Integration]
+[FullCheck]
 public sealed class OracleMySqlOutboxTests(MySqlServer server)
     : ServerOutboxTests<DemandingShop>(new OracleMySqlDatabase(server)),
         IClassFixture<MySqlServer>;

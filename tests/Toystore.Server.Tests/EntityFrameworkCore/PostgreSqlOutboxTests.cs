@@ -14,6 +14,7 @@ public sealed class PostgreSqlOutboxTests(PostgreSqlServer server)
 }
 
 [Integration]
+[FullCheck]
 public sealed class DemandingPostgreSqlOutboxTests(PostgreSqlServer server)
     : ServerOutboxTests<DemandingShop>(new PostgreSqlDatabase(server)),
         IClassFixture<PostgreSqlServer>;

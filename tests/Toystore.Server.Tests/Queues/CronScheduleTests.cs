@@ -31,7 +31,7 @@ public sealed class CronScheduleTests
         Check(Toystore.Server.TimeZones.Find(zone)!);
 
     [Fact]
-    [Slow]
+    [FullCheck]
     public void Occurrences_are_right_in_every_zone_of_the_system()
     {
         var zones = TimeZoneInfo.GetSystemTimeZones(skipSorting: true);

@@ -24,7 +24,7 @@ public sealed class QueueIndexTests
     public Task Jobs_that_nobody_can_run_are_read_once_and_then_cost_the_others_nothing() => PassAsync(refunds: 6000);
 
     [Fact]
-    [Slow]
+    [FullCheck]
     public Task A_hundred_thousand_jobs_that_nobody_can_run_slow_no_others() => PassAsync(refunds: 100_000);
 
     [Fact]

@@ -10,7 +10,7 @@ public sealed class MoveHistoryTests(ITestOutputHelper output)
     [InlineData(3)]
     [InlineData(4)]
     [InlineData(5)]
-    [Slow]
+    [FullCheck]
     public void Whatever_has_happened_ends_settled_balanced_and_spread_over_zones(int seed)
     {
         var past = new RandomPast(seed);

@@ -25,7 +25,7 @@ public sealed class RegionMembershipTests
     [Theory]
     [InlineData(NetworkKind.Lan)]
     [InlineData(NetworkKind.Local)]
-    [Slow]
+    [FullCheck]
     public void No_cut_makes_a_node_declare_a_member_of_its_own_region_dead(NetworkKind network) => Run(network, async world =>
         {
             // These cuts end while the news of deaths is still spreading.

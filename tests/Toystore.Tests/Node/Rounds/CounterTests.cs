@@ -74,7 +74,7 @@ public sealed class CounterTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    [Slow]
+    [FullCheck]
     public void No_increment_is_lost_or_doubled_while_the_owners_change(int seed) =>
         TestCluster.Run(
             new ClusterShape(Members: 5),

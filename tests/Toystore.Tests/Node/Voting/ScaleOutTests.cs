@@ -45,6 +45,7 @@ public sealed class ScaleOutTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(9, 0.25)]
+    [FullCheck]
     public void A_few_scripts_across_slots_do_not_draw_the_other_commands_to_the_hub(int nodes, double shareMax) =>
         Assert.InRange(Measure(nodes, Load.IncrAndScripts, seconds: 1.5).ShareOfJobs, 1.0 / nodes, shareMax);
 
