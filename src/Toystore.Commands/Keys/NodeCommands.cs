@@ -47,6 +47,21 @@ internal static class NodeCommands
     /// <summary>The command that asks a leader what has become of the batch whose receipt it carries.</summary>
     public const string Receipt = "toy.receipt";
 
+    /// <summary><c>toy.read KEY STAMP [CONTAINER]</c> gives the log a container, and returns the one that it then has.</summary>
+    public const string Read = "toy.read";
+
+    /// <summary><c>toy.write KEY WRITE</c> runs a write or an update of HTTP or .NET, with its condition, and returns its outcome.</summary>
+    public const string Write = "toy.write";
+
+    /// <summary><c>toy.sync STAMP RECORDS</c> gives the log containers with versions from outside it.</summary>
+    public const string Sync = "toy.sync";
+
+    /// <summary><c>toy.flush</c> returns once W owners have all that the log has.</summary>
+    public const string Flush = "toy.flush";
+
+    /// <summary><c>toy.barrier</c> changes the log's stamp, and returns the position that each slot needs to have all that the log has.</summary>
+    public const string Barrier = "toy.barrier";
+
     /// <summary>The length of the longest name of a channel or a pattern, in bytes. Matching takes time that grows with both.</summary>
     public const int ChannelBytesMax = 4096;
 
@@ -63,6 +78,11 @@ internal static class NodeCommands
                         OfSlot(Snapshot, 6),
                         OfSlot(Leader, 1),
                         OfSlot(Receipt, 1),
+                        OfSlot(Sync, 3),
+                        OfSlot(Flush, 1),
+                        OfSlot(Barrier, 1),
+                        Reads(Read, -3, static (_, request) => Errors.Unknown(request)),
+                        Atomic(Write, 3, static (_, request) => Errors.Unknown(request)),
                         Atomic(Settle, 2, SettleHead),
                         Merges(Drop, 2, static (keys, request) =>
                         {

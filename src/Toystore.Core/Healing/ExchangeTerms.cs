@@ -32,6 +32,15 @@ internal sealed record ExchangeTerms(
     /// <summary>The number of times that this side had restarted refills when it named these terms. Not sent to the other side.</summary>
     internal int RefillRestarts { get; init; }
 
+    /// <summary>This side's positions in the slots that it knows (docs/protocols/writing-behind.md); null in a cluster without a log.</summary>
+    public SlotNumbers? Positions { get; init; }
+
+    /// <summary>The number of times that this side had lost positions. Not sent to the other side.</summary>
+    internal int PositionLosses { get; init; }
+
+    /// <summary>The numbers up to which this side knew the log to be cut. Not sent to the other side.</summary>
+    internal SlotNumbers? Cuts { get; init; }
+
     /// <summary>The floors that the other side adopts in settled slots: those of this side, where it has lost nothing.</summary>
     public SlotReadings FloorsToAdopt => Floors.Within(Knowing);
 

@@ -162,6 +162,15 @@ internal sealed class FloorRounds
         var ticket = round.LowestMark;
         var unheard = SlotSet.ChangedAfter(_topology, Math.Min(round.OldestDocument, before!.OldestDocument));
         unheard.UnionWith(_orphaned);
+        if (_topology.Settings.Electorate is not null)
+        {
+            // A stand-in may deliver a version after its owner has reported, and before it reports itself. Then only the next round shows
+            // that the log lacks it.
+            ticket = before.LowestMark < ticket ? before.LowestMark : ticket;
+            unheard.UnionWith(before.Held);
+            unheard.UnionWith(round.BehindLog);
+        }
+
         for (var row = 0; row < SlotSet.RowLength; row++)
         {
             var free = ~(round.Held[row] | unheard[row]);

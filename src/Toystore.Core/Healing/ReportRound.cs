@@ -35,6 +35,11 @@ internal sealed class ReportRound(Topology topology)
     /// <summary>The slots of which some member holds an undelivered copy.</summary>
     public SlotSet Held { get; } = new();
 
+    /// <summary>
+    /// The slots in which this member's copies lack something that the log had after the last report. They get no ticket from this round.
+    /// </summary>
+    public SlotSet BehindLog { get; set; } = new();
+
     /// <summary>Adds a report. Ignores it if the sender is no member, or if the report names another node.</summary>
     public void Add(NodeId from, MemberReport report)
     {

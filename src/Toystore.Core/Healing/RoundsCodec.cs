@@ -291,6 +291,7 @@ internal static class RoundsCodec
         Write(writer, terms.Slots, terms.Floors);
         writer.Slots(terms.Knowing);
         writer.U64(terms.Document);
+        terms.Positions?.Write(writer);
     }
 
     private static void Write(ByteWriter writer, OwnerRow row)
@@ -359,7 +360,7 @@ internal static class RoundsCodec
             reader.Require((knowing[row] & ~slots[row]) == 0);
         }
 
-        return new ExchangeTerms(process, processes, slots, tickets, floors, knowing) { Document = reader.U64() };
+        return new ExchangeTerms(process, processes, slots, tickets, floors, knowing) { Document = reader.U64(), Positions = reader.IsAtEnd ? null : SlotNumbers.Read(ref reader) };
     }
 
     private static OwnerRow Row(ref ByteReader reader)

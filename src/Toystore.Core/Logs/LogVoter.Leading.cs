@@ -69,6 +69,13 @@ internal sealed partial class LogVoter
         Send(successor, new TakeOver(Term));
     }
 
+    /// <summary>Stops leading. This voter stands again only after the others have had their chance.</summary>
+    public void Resign(Instant now)
+    {
+        Invariant.Require(_role is Role.Leading, "only a leader resigns");
+        Follow(heardAt: now);
+    }
+
     private void Lead(Instant now)
     {
         var last = _log.Last.Index;

@@ -64,6 +64,9 @@ internal sealed partial class LogVoter
     /// <summary>The index up to which this voter knows the log to be committed.</summary>
     public long Commit { get; private set; }
 
+    /// <summary>The end of this voter's log.</summary>
+    public LogPosition Last => _log.Last;
+
     /// <summary>The number of voters that would make a better leader. It only delays this voter's candidacy.</summary>
     public int Rank { get; set; }
 

@@ -19,6 +19,9 @@ internal readonly record struct ClusterSettings(CommandOrder Order, WithoutMajor
     /// </summary>
     internal int RedisMode { get; init; }
 
+    /// <summary>The voters of the cluster's log; null if it orders its operations with ballots.</summary>
+    internal Electorate? Electorate { get; init; }
+
     /// <summary>True if each setting has one of its defined values.</summary>
     internal bool IsValid => Enum.IsDefined(Order) && Enum.IsDefined(WithoutMajority) && RedisMode is >= 0 and <= 2;
 }

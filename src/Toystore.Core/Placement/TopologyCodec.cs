@@ -1,6 +1,8 @@
 using System.Buffers;
 using Toystore.Core.Access;
 using Toystore.Core.Bytes;
+using Toystore.Core.Logs;
+using Toystore.Node;
 
 namespace Toystore.Core.Placement;
 
@@ -22,6 +24,7 @@ internal static class TopologyCodec
     private const byte Named = 128;
     private const byte WithCaches = 128;
     private const byte WithRegions = 64;
+    private const byte WithLog = 32;
     private const int RedisModeUnit = 16;
 
     /// <summary>Returns the canonical encoding.</summary>
@@ -105,7 +108,13 @@ internal static class TopologyCodec
     private static void WriteSettings(ByteWriter writer, ClusterSettings settings, RegionLayout regions)
     {
         writer.U8((byte)((int)settings.Order + (settings.RedisMode * RedisModeUnit)));
-        writer.U8((byte)((int)settings.WithoutMajority | (settings.Caches.IsEmpty ? 0 : WithCaches) | (regions.IsEmpty ? 0 : WithRegions)));
+        var sections = (settings.Caches.IsEmpty ? 0 : WithCaches) | (regions.IsEmpty ? 0 : WithRegions);
+        writer.U8((byte)((int)settings.WithoutMajority | sections | (settings.Electorate is null ? 0 : WithLog)));
+        if (settings.Electorate is { } electorate)
+        {
+            writer.Electorate(electorate);
+        }
+
         if (!settings.Caches.IsEmpty)
         {
             settings.Caches.Write(writer);
@@ -121,9 +130,10 @@ internal static class TopologyCodec
     {
         var (redisMode, order) = Math.DivRem((int)reader.U8(), RedisModeUnit);
         var bits = reader.U8();
-        var settings = new ClusterSettings((CommandOrder)order, (WithoutMajority)(bits & ~(WithCaches | WithRegions)))
+        var settings = new ClusterSettings((CommandOrder)order, (WithoutMajority)(bits & ~(WithCaches | WithRegions | WithLog)))
         {
             RedisMode = redisMode,
+            Electorate = (bits & WithLog) == 0 ? null : reader.Electorate(),
             Caches = (bits & WithCaches) == 0 ? CacheMarks.None : CacheMarks.Read(ref reader),
         };
         return (settings, (bits & WithRegions) == 0 ? RegionLayout.None : RegionLayout.Read(ref reader));

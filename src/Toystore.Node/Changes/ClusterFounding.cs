@@ -111,6 +111,11 @@ internal sealed class ClusterFounding(
             edition = edition with { Topology = edition.Topology.With(setup.SettingsToFound).With(policies) };
         }
 
+        if (setup.FoundsWithLog)
+        {
+            edition = edition with { Topology = edition.Topology.With(VoterChoice.First(topology)) };
+        }
+
         // Only the topology is laid out anew. The fingerprint in the edition stays that of the options, whose layout of owners is the mixed
         // one in every release.
         if (!setup.FoundsMixed)

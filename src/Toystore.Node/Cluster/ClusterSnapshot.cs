@@ -39,6 +39,7 @@ internal sealed class ClusterSnapshot
         View = view;
         Voters = voters ?? this;
         Region = topology.RegionOf(self);
+        Electorate = topology.Settings.Electorate is { } electorate ? electorate with { Copies = topology.Quorums.Writes } : null;
         IsWitness = topology.Regions.Find(Region) is { IsWitness: true };
         StandsIn = topology.Member(self) is not { Phase: MemberPhase.Leaving } || ring.Whole.SlotsOf(self).Length > 0;
         _owned = ring.OwnedWords(self).ToArray();
@@ -74,6 +75,13 @@ internal sealed class ClusterSnapshot
 
     /// <summary>The view for copies, hints, repair and floors: the owners in all regions.</summary>
     public ClusterSnapshot Whole => Voters._whole ?? this;
+
+    /// <summary>The voters of the cluster's log; null if it orders its operations with ballots.</summary>
+    public Electorate? Electorate { get; }
+
+    /// <summary>True if the cluster orders its operations with a log.</summary>
+    [MemberNotNullWhen(true, nameof(Electorate))]
+    public bool HasLog => Electorate is not null;
 
     /// <summary>The epoch of the topology.</summary>
     public Epoch Epoch => Topology.Epoch;
@@ -154,10 +162,10 @@ internal sealed class ClusterSnapshot
     /// True if plain requests in this view respect <em>holds</em>: the marks that a round puts on the keys that it works on, so that no
     /// plain request comes between its read and its write. Only voters have holds.
     /// </summary>
-    public bool UsesHolds => View == OwnerView.Voters;
+    public bool UsesHolds => View == OwnerView.Voters && !HasLog;
 
     /// <summary>True if commands of several keys are atomic, and a connection's commands ordered, across slots.</summary>
-    public bool OrdersAllSlots => Topology.Settings.Order == CommandOrder.All;
+    public bool OrdersAllSlots => Topology.Settings.Order == CommandOrder.All || HasLog;
 
     /// <summary>True if Redis clients get neither fallbacks nor stale reads. Local keys have no order that this could protect.</summary>
     public bool RefusesWithoutMajority => Topology.Settings.WithoutMajority == WithoutMajority.Refuse && View != OwnerView.Local;

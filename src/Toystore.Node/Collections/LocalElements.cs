@@ -93,6 +93,29 @@ internal sealed class LocalElements(IStore store, Replica replica, SlotFloors fl
         await LookUpAllAsync(others, take);
     }
 
+    /// <summary>
+    /// Returns the next records of a collection for the log's leader, and the key from which to go on; null at the end. They are those with
+    /// an element, and the removals that the log may lack. A record may come again in the next page.
+    /// </summary>
+    /// <exception cref="StoreException">The disk could not be read.</exception>
+    public async ValueTask<(List<HeldKey> Records, byte[]? Next)> LoadPageAsync(Key collection, ReadOnlyMemory<byte> from)
+    {
+        var floor = floors[Slot.Of(collection)];
+        var (keys, next) = await KeysAsync(ElementKeys.PrefixOf(collection), from);
+        var left = new Queue<Key>(keys);
+        var page = new Page(isWanted: null, wantsValues: true) { RemovalsAbove = floor };
+        await store.ShowKeysAsync(page.UntilFull(left), page.See, CancellationToken.None);
+        var records = await page.NextAsync(replica);
+        if (page.HasUnread)
+        {
+            records.AddRange(await page.NextAsync(replica)); // so that each page gets further
+        }
+
+        records = records.ConvertAll(held => held with { Container = held.Container.Under(floor) });
+        records.RemoveAll(static held => !held.Unknowing && !held.Container.Has(ValueKind.Element) && !OutsideVersions.AreIn(held.Container));
+        return (records, page.HasUnread ? page.FirstUnread.Span.ToArray() : left.TryPeek(out var key) ? key.Span.ToArray() : next);
+    }
+
     /// <summary>Returns the next records of a collection, to compare them with those of other owners.</summary>
     /// <exception cref="StoreException">The disk could not be read.</exception>
     public async ValueTask<PeerReply.Keys> PageAsync(PeerRequest.ScanElements scan)
@@ -244,6 +267,8 @@ internal sealed class LocalElements(IStore store, Replica replica, SlotFloors fl
         public HybridTime? RemovalsAbove { get; init; }
 
         public bool HasUnread => _unread.Count > 0;
+
+        public Key FirstUnread => _unread.Peek();
 
         // Takes keys from a queue as long as the page has room for their records.
         public IEnumerable<Key> UntilFull(Queue<Key> keys)

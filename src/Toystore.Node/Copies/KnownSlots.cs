@@ -61,6 +61,15 @@ internal sealed partial class KnownSlots
     /// <summary>Returns true while this node is catching up with topologies that its disk may have forgotten.</summary>
     public Func<bool> IsInDoubt { get; set; } = static () => false;
 
+    /// <summary>The positions of the copies in the cluster's log, which any loss takes away; null if it has none.</summary>
+    public Positions? Positions { get; init; }
+
+    /// <summary>True if this process has founded the cluster, so that its disk can have lost nothing.</summary>
+    public bool HasFounded { get; private set; }
+
+    /// <summary>True if this process has found that the whole disk may have lost writes.</summary>
+    public bool HasLostAll { get; private set; }
+
     /// <summary>True if the disk had no record: no earlier process has used it.</summary>
     public bool IsNew { get; private set; }
 
@@ -133,6 +142,7 @@ internal sealed partial class KnownSlots
                 _refilling.Lose(slot);
             }
 
+            Positions?.Lose(gained);
             _refilling.Lacking.IntersectWith(shared);
             _unknown.UnionWith(gained);
             _unknown.IntersectWith(shared);
@@ -224,6 +234,7 @@ internal sealed partial class KnownSlots
         {
             // Slots that this node has gained since may have been written by their earlier owners.
             all = new SlotSet(_unknown.ToArray().Where(slot => _ring.Topology.BegunOf(slot, _self) == 1));
+            HasFounded = true;
             _refilling.Lacking.ExceptWith(all);
             _missing = _missing.Without(all).Including(_promoted);
         }
@@ -239,6 +250,7 @@ internal sealed partial class KnownSlots
     /// </summary>
     public async ValueTask<bool> LoseAllAsync(string why)
     {
+        HasLostAll = true;
         if (!await LoseAsync(_shared, why))
         {
             return false;
@@ -252,6 +264,7 @@ internal sealed partial class KnownSlots
     public ValueTask<bool> LoseAsync(SlotSet slots, string why)
     {
         var lost = _shared.Intersect(slots);
+        Positions?.Lose(lost);
         if (lost.Count == 0)
         {
             return new ValueTask<bool>(true);
@@ -414,6 +427,7 @@ internal sealed partial class KnownSlots
         if (isLost)
         {
             _refilling.Lose(Slot.Of(key));
+            Positions?.Lose(new SlotSet([Slot.Of(key)]));
         }
 
         return isLost;

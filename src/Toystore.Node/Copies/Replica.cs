@@ -65,6 +65,9 @@ internal sealed partial class Replica(
     /// <summary>The holds and notices on this node's keys. Plain reads and writes check them.</summary>
     public HeldKeys Holds { get; init; } = null!;
 
+    /// <summary>The versions that the cluster's log may lack; null if it has none.</summary>
+    public OutsideVersions? Outside { get; init; }
+
     /// <summary>The disk's record of unsynced writes; null if there is none.</summary>
     public DiskLife? Life { get; init; }
 
@@ -232,6 +235,7 @@ internal sealed partial class Replica(
 
         var before = held.Container;
         var after = next.Container;
+        Outside?.NoteChange(place, before, after);
         var losesVersions = after.Siblings.Length < before.Siblings.Length;
         if (losesVersions && (after.LastWrite is not { } last || before.Context.Covers(last.Dot)))
         {

@@ -19,6 +19,7 @@ internal sealed class ShardCounters(IStore store, TimeProvider time)
     private const int PayloadBytes = 9;
     private static readonly Key Name = "healing/counter";
 
+    private readonly TurnOrder _turns = new();
     private ulong _highest;
 
     /// <summary>Reads the counters; call it once. Returns true if a shard is older than the floors. Damaged ones are ignored.</summary>
@@ -30,9 +31,11 @@ internal sealed class ShardCounters(IStore store, TimeProvider time)
         return counters.Min() < counters[0];
     }
 
-    /// <summary>Raises all counters, the first one last. Returns false if the disk did not store that. One call at a time.</summary>
+    /// <summary>Raises all counters, the first one last. Returns false if the disk did not store that.</summary>
     public async ValueTask<bool> RaiseAsync()
     {
+        using var turn = _turns.Take();
+        await turn.Begun;
         _highest++;
         return await WriteAsync(Enumerable.Range(1, StoreBarrier.WritersMax - 1)) && await WriteAsync([0]);
     }

@@ -45,6 +45,9 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
     private long _keys;
     private long _nextTry; // the next attempt for any slot that could not be read
 
+    /// <summary>The versions that the cluster's log may lack, which the scans find again after a restart; null if it has none.</summary>
+    public OutsideVersions? Outside { get; init; }
+
     /// <summary>Raised for each damaged record: true if the record is lost, false if it is marked as incomplete.</summary>
     public event Action<Key, bool>? FoundDamaged;
 
@@ -284,6 +287,7 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
             glance.IsSplit || flags.HasFlag(RecordFlags.Incomplete),
             Databases.Of(key)
         );
+        Outside?.NoteFound(place, key, bytes, glance.Listed);
         if (glance.IsTombstone)
         {
             scan.AddTombstone(place.Slot);

@@ -323,6 +323,7 @@ internal sealed class WriteGroup(
         var record = _records.Length - _recordsBytes >= length ? _records.AsMemory(_recordsBytes, length) : new byte[length];
         _recordsBytes += length;
         RecordFormat.Encode(place, _copy, type, value, record.Span, packed);
+        replica.Outside?.Note(place, _copy.Dot);
         var part = PartFor(store.PartOf(place.Slot));
         var tree = _tree with
         {

@@ -37,17 +37,24 @@ internal sealed class CopyParts
         _shardCounters = new ShardCounters(seams.Store, seams.Time);
         Floors = new SlotFloors(seams.Store, Mint, seams.Time, seams.Log) { Counters = _shardCounters };
         Check = new DiskCheck(_cluster.Now.Whole.Ring, basis.Self, basis.Limits.Timeout, seams.Time);
-        Known = new KnownSlots(seams.Store, setup.Ring, basis.Self, seams.Time, seams.Log) { Marks = Marks };
+        if (_cluster.Now.HasLog)
+        {
+            Positions = new Positions(seams.Store, _shardCounters, _cluster, seams.Time, seams.Log);
+            Outside = new OutsideVersions(seams.Store, Floors, _cluster);
+        }
+
+        Known = new KnownSlots(seams.Store, setup.Ring, basis.Self, seams.Time, seams.Log) { Marks = Marks, Positions = Positions };
         Life = new DiskLife(seams.Store, Mint, DiskLife.NumberOf(seams.Disk, basis.Random.Next()), seams.Boot, seams.Time, seams.Log);
         Met = new MetMembers(seams.Store, seams.Time);
         Votes = new VoteLog(seams.Store, basis.Cluster, Marks, Life, basis.Random, seams.Time);
         Known.VoteOf = Votes.VoteOf;
-        Trees = new TreeBuilder(seams.Store, Untidy, seams.Time, seams.Log);
+        Trees = new TreeBuilder(seams.Store, Untidy, seams.Time, seams.Log) { Outside = Outside };
         var rules = new CopyRules(Mint, siblings, seams.Log) { Marks = Marks, Cluster = basis.Cluster };
         Replica = new Replica(seams.Store, Mint, rules, Floors, Untidy, basis.Counters, seams.Log)
         {
             Known = Known,
             Life = Life,
+            Outside = Outside,
             Holds = new HeldKeys(Votes, Known, basis.Random, basis.Wheel, seams.Time),
         };
         HintLimits = new HintLimits(options.HintBytesMax, options.HintAgeMax, options.HintBytesPerSecond);
@@ -103,6 +110,12 @@ internal sealed class CopyParts
 
     /// <summary>This node's memory of the other members' disks.</summary>
     public MetMembers Met { get; }
+
+    /// <summary>How far the copies have followed the cluster's log; null if it has none.</summary>
+    public Positions? Positions { get; }
+
+    /// <summary>The versions that the cluster's log may lack; null if it has none.</summary>
+    public OutsideVersions? Outside { get; }
 
     public VoteLog Votes { get; }
 
@@ -164,7 +177,15 @@ internal sealed class CopyParts
             await Life.ForgetUnsyncedAsync();
         }
 
-        await Votes.LoadAsync(() => Known.LoseAllAsync("a promise or a vote is damaged"), cancellationToken);
+        if (Positions is null)
+        {
+            await Votes.LoadAsync(() => Known.LoseAllAsync("a promise or a vote is damaged"), cancellationToken);
+        }
+        else if (!Known.HasLostAll)
+        {
+            await Positions.LoadAsync(Known.KnownOf(SlotSet.OwnedBy(_cluster.Now.Whole.Ring, _cluster.Now.Self)), cancellationToken);
+        }
+
         Replica.Holds.Load(_cluster.Now);
         if (recordLossReason is null)
         {

@@ -92,6 +92,8 @@ internal sealed class HealingParts
         {
             Count = requests.Counter.Count,
             Votes = copies.Votes,
+            Positions = copies.Positions,
+            Outside = copies.Outside,
             Check = copies.Check,
         };
         Pace = new HealingPace(seams.Time, basis.Foreground, seams.Healing.HoweverBusy);

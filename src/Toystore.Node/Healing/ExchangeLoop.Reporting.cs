@@ -87,11 +87,36 @@ internal sealed partial class ExchangeLoop
             }
         }
 
-        if (round.IsComplete)
+        if (!round.IsComplete)
         {
-            repair.Complete(round);
-            await RaiseAloneAsync();
+            return;
         }
+
+        if (Barrier is null)
+        {
+            await CompleteAsync(round);
+        }
+        else
+        {
+            _passing = (round, Barrier(Stopping));
+        }
+    }
+
+    // The log may have writes below the marks that no copy has yet. The round counts once they are here, and the loop goes on meanwhile.
+    private async Task CompletePassedAsync()
+    {
+        if (_passing is (var round, { IsCompleted: true } passing))
+        {
+            _passing = null;
+            round.BehindLog = await passing;
+            await CompleteAsync(round);
+        }
+    }
+
+    private async Task CompleteAsync(ReportRound round)
+    {
+        repair.Complete(round);
+        await RaiseAloneAsync();
     }
 
     // Raises the floors of the slots that only this node owns. Exchanges raise those of the shared slots.

@@ -77,6 +77,12 @@ internal sealed class RepairService
     /// <summary>The votes of this node.</summary>
     public required VoteLog Votes { get; init; }
 
+    /// <summary>How far the copies have followed the cluster's log; null if it has none.</summary>
+    public Positions? Positions { get; init; }
+
+    /// <summary>The versions that the cluster's log may lack; null if it has none.</summary>
+    public OutsideVersions? Outside { get; init; }
+
     /// <summary>The comparison of this node's disk after a restart.</summary>
     public required DiskCheck Check { get; init; }
 
@@ -158,6 +164,7 @@ internal sealed class RepairService
         // since a vote that is dropped meanwhile may have records that the sync misses.
         var slots = Votes.SlotsBelow(_marks.Mark);
         slots.UnionWith(_known.Missing.All);
+        slots.UnionWith(Outside?.SlotsUpTo(_marks.Mark) ?? new SlotSet());
         if (!await StoreBarrier.PassAsync(_store) || _hints.SlotsWithHints() is not { } held)
         {
             return null;
@@ -232,7 +239,8 @@ internal sealed class RepairService
             _rounds.Become(_mint.Actor);
 
             var knowing = _known.KnownOf(slots).Except(_floors.Lost);
-            return _rounds.TermsFor(slots, _floors.All, knowing) with { RefillRestarts = _known.Restarts };
+            var terms = _rounds.TermsFor(slots, _floors.All, knowing) with { RefillRestarts = _known.Restarts };
+            return Positions?.AddTo(terms) ?? terms;
         }
     }
 
@@ -255,8 +263,11 @@ internal sealed class RepairService
     /// Returns those of the slots whose floor has not moved since the exchange began. To be called once everything is compared: where a
     /// floor has moved, something may have been purged before the comparison.
     /// </summary>
-    public SlotSet StoodSince(ExchangeTerms mine, SlotSet settled) =>
-        settled.Except(_floors.All.Within(settled).Differing(mine.Floors.Within(settled)));
+    public SlotSet StoodSince(ExchangeTerms mine, SlotSet settled)
+    {
+        var stood = settled.Except(_floors.All.Within(settled).Differing(mine.Floors.Within(settled)));
+        return Positions?.IntactSince(mine.PositionLosses, stood) ?? stood;
+    }
 
     /// <summary>
     /// Syncs this side of an exchange, and returns its row. Null if the store does not confirm the sync, or this node has become another
@@ -298,6 +309,7 @@ internal sealed class RepairService
             floors = _rounds.FloorsOf(settled);
         }
 
+        Positions?.NoteMerged(mine, theirs, settled.Intersect(stood));
         floors.Raise(theirs.FloorsToAdopt.Within(settled));
         var risen = floors.Above(_floors.All);
         var (refilled, damaged) = _known.Merged(
@@ -322,6 +334,8 @@ internal sealed class RepairService
 
         if (refilled.Count > 0)
         {
+            // The disk may still have the positions from before the loss, which would count again once the slots are known.
+            isRaised = isRaised && (Positions is null || await Positions.SaveAsync() is not null);
             await _known.KnowAsync(refilled, isRaised ? await _reader.CompleteAsync(damaged) : [], isRaised);
         }
 

@@ -232,7 +232,7 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
     // lane new ones are parked until the old connection is closed.
     private async Task ReplaceAsync(PeerConnection old, Task<string> running, PeerConnection next)
     {
-        if (lane == PeerLane.Messages)
+        if (lane is PeerLane.Messages or PeerLane.Log)
         {
             lock (_gate)
             {
@@ -255,7 +255,7 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
 
         old.Dispose();
         link.EndAll(old, await running);
-        if (lane == PeerLane.Messages)
+        if (lane is PeerLane.Messages or PeerLane.Log)
         {
             Establish(next);
         }

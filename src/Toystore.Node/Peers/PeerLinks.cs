@@ -44,7 +44,12 @@ internal sealed class PeerLinks(
             return new(new PeerReply.Lost("Cancelled."));
         }
 
-        var lane = request is PeerRequest.Publish or PeerRequest.Watch ? PeerLane.Messages : PeerLane.Data;
+        var lane = request switch
+        {
+            PeerRequest.Publish or PeerRequest.Watch => PeerLane.Messages,
+            PeerRequest.ToVoter => PeerLane.Log,
+            _ => PeerLane.Data,
+        };
         return Volatile.Read(ref _links).TryGetValue((to, lane), out var link) || TryAdd(to, lane, out link!)
             ? PeerSpans.CallAsync(link, epoch, request, deadline, cancellationToken)
             : new(
@@ -69,7 +74,7 @@ internal sealed class PeerLinks(
     /// <inheritdoc/>
     public void HeardFrom(NodeId node)
     {
-        foreach (var lane in (ReadOnlySpan<PeerLane>)[PeerLane.Data, PeerLane.Messages])
+        foreach (var lane in (ReadOnlySpan<PeerLane>)[PeerLane.Data, PeerLane.Messages, PeerLane.Log])
         {
             if (Volatile.Read(ref _links).TryGetValue((node, lane), out var link))
             {

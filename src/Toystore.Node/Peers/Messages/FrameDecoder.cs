@@ -132,7 +132,7 @@ internal static class FrameDecoder
         var node = new NodeId(from.U64());
         var expected = new NodeId(from.U64());
         var fingerprint = from.U64();
-        var lane = (PeerLane)from.U8((int)PeerLane.Bulk);
+        var lane = (PeerLane)from.U8((int)PeerLane.Log);
         var sent = max >= FrameFormat.VersionMin ? from.U64() : 0; // the hello of a peer that will be refused may end here
         var nonce = max >= FrameFormat.VersionMin && !from.IsAtEnd ? from.Guid() : Guid.Empty;
         hello = new Hello(min, max, cluster, node, expected, header.Epoch, fingerprint, lane, header.RequestId)

@@ -204,6 +204,15 @@ internal enum FrameType : byte
     /// <summary><see cref="PeerRequest.Insight"/>.</summary>
     AskInsight = 50,
 
+    /// <summary><see cref="PeerRequest.ToVoter"/>.</summary>
+    ToVoter = 51,
+
+    /// <summary><see cref="PeerRequest.RunBatch"/>.</summary>
+    RunBatch = 52,
+
+    /// <summary><see cref="PeerRequest.ToOwner"/>.</summary>
+    ToOwner = 53,
+
     /// <summary><see cref="PeerReply.Held"/>.</summary>
     Held = 64,
 
@@ -320,6 +329,9 @@ internal enum FrameType : byte
 
     /// <summary><see cref="PeerReply.Insight"/>.</summary>
     TellInsight = 114,
+
+    /// <summary><see cref="PeerReply.OfLog"/>.</summary>
+    OfLog = 115,
 
     /// <summary>The first frame of each side: <see cref="Messages.Hello"/>.</summary>
     Hello = 128,

@@ -14,6 +14,9 @@ internal enum PeerLane : byte
 
     /// <summary>Frames longer than <see cref="FrameFormat.BulkBytesMin"/>, so that smaller ones need not wait behind them.</summary>
     Bulk = 2,
+
+    /// <summary>The messages between the log's voters, of any size and in their order.</summary>
+    Log = 3,
 }
 
 /// <summary>The first message of each side of a connection, in which it introduces itself.</summary>

@@ -1,0 +1,83 @@
+using System.Collections.Immutable;
+using Toystore.Core.Logs;
+
+namespace Toystore.Core.Placement;
+
+/// <summary>Chooses the members that hold the log (docs/protocols/log.md).</summary>
+/// <remarks>
+/// All of one or two members vote, three of three or four, and otherwise five. Two voting regions have two voters each, and three have one
+/// each. There are at least W. A voter stays one for as long as it can, since each change costs an election.
+/// </remarks>
+internal static class VoterChoice
+{
+    /// <summary>Returns the voters of a new cluster.</summary>
+    public static Electorate First(Topology topology) => new(Generation: 1, VoterGroup.MajorityOf(Wanted(topology, present: [])));
+
+    /// <summary>Returns the members that should vote, ascending.</summary>
+    public static ImmutableArray<NodeId> Wanted(Topology topology, ImmutableArray<NodeId> present)
+    {
+        var members = topology.Members.ToArray().Where(static member => member.Phase == MemberPhase.Present).ToList();
+        var regions = members
+            .GroupBy(static member => member.Region)
+            .Where(region => topology.Regions.Voting.Contains(region.Key!))
+            .Select(static region => region.ToList())
+            .DefaultIfEmpty(members)
+            .ToList();
+        var usual = regions.Count switch
+        {
+            1 => regions[0].Count < 5 ? 3 : 5,
+            2 => 2,
+            _ => 1,
+        };
+        var each = Math.Max(usual, (topology.Quorums.Writes + regions.Count - 1) / regions.Count);
+        return [.. regions.SelectMany(region => InOrderOfChoice(region, present).Take(each)).Order()];
+    }
+
+    /// <summary>Returns the next generation, with other voters.</summary>
+    public static Electorate Next(Electorate present, ImmutableArray<NodeId> voters) =>
+        present with
+        {
+            Generation = present.Generation + 1,
+            Voters = VoterGroup.MajorityOf(voters),
+            Former = [.. present.Groups],
+        };
+
+    /// <summary>
+    /// Returns the voters without those that a topology has removed. The leader makes all other changes, but after this one there may be
+    /// no majority left to elect it.
+    /// </summary>
+    public static Electorate WithoutRemoved(Electorate present, Topology topology)
+    {
+        if (present.Electors.All(voter => topology.Member(voter) is not null))
+        {
+            return present;
+        }
+
+        var survivors = present.Groups.Select(group => group with { Members = group.Members.RemoveAll(IsRemoved) }).ToList();
+        var voters = survivors[0].Members.IsEmpty ? Wanted(topology, present: []) : survivors[0].Members;
+        var mayLoseEntries = present.Groups.Any(group => group.Members.Count(IsRemoved) >= group.Needed);
+        var next = Next(present, voters);
+        return next with
+        {
+            Former =
+            [
+                .. survivors
+                    .Where(static group => !group.Members.IsEmpty)
+                    .Select(static group => group with { Needed = Math.Min(group.Needed, group.Members.Length) }),
+            ],
+            UnbrokenSince = mayLoseEntries ? next.Generation : present.UnbrokenSince,
+        };
+
+        bool IsRemoved(NodeId voter) => topology.Member(voter) is null;
+    }
+
+    // Takes the zones in turn, and the present voters first.
+    private static IEnumerable<NodeId> InOrderOfChoice(List<Member> members, ImmutableArray<NodeId> present) =>
+        members
+            .OrderByDescending(member => present.Contains(member.Id))
+            .GroupBy(static member => member.Zone)
+            .SelectMany(static zone => zone.Index())
+            .OrderBy(static each => each.Index)
+            .ThenByDescending(each => present.Contains(each.Item.Id))
+            .Select(static each => each.Item.Id);
+}

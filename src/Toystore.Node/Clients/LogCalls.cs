@@ -1,0 +1,64 @@
+using Toystore.Commands;
+using Toystore.Core.Bytes;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
+using Toystore.Node.Jobs;
+using Toystore.Node.Running;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Clients;
+
+/// <summary>The calls in which Dynamo meets the log (<see cref="RecordCommands"/>). Safe to call from any thread.</summary>
+internal sealed class LogCalls(Pipeline pipeline, Positions positions, CurrentCluster cluster, TimeProvider time)
+{
+    private static readonly TimeSpan BarrierWait = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(100);
+
+    private long _stamp;
+
+    /// <summary>The leader's last known <see cref="Running.Stamp"/>. Ask before reading the containers that go to the log with it.</summary>
+    public long Stamp => Volatile.Read(ref _stamp);
+
+    /// <summary>Runs one of the operations. If the reply is an integer, the stamp was outdated, and the caller has to read again.</summary>
+    public async ValueTask<Reply> RunAsync(Job job)
+    {
+        job.Order = JobOrder.All;
+        var reply = await pipeline.RunAsync(slot: null, job);
+        if (reply is Reply.Integer(var stamp))
+        {
+            Volatile.Write(ref _stamp, stamp);
+        }
+
+        return reply;
+    }
+
+    /// <summary>Waits until this node's copies have all that the log has now. Returns the slots in which they do not get there.</summary>
+    public async Task<SlotSet> PassBarrierAsync(CancellationToken cancellationToken)
+    {
+        if (NumbersIn(await RunAsync(RecordCommands.Named(NodeCommands.Barrier))) is not { } needed)
+        {
+            return SlotSet.All();
+        }
+
+        var until = Deadline.After(BarrierWait, time);
+        while (true)
+        {
+            var now = cluster.Now.Whole;
+            var behind = SlotNumbers.Of(slot => positions[slot]).Below(needed);
+            if (until.HasPassed(time) || cancellationToken.IsCancellationRequested || !behind.Slots().Any(now.Owns))
+            {
+                return behind;
+            }
+
+            await Task.Delay(BetweenLooks, time, CancellationToken.None);
+        }
+    }
+
+    private static SlotNumbers? NumbersIn(Reply reply)
+    {
+        var from = new ByteReader((reply as Reply.Bulk)?.Bytes ?? default);
+        var numbers = SlotNumbers.Read(ref from);
+        return from.IsWhole ? numbers : null;
+    }
+}

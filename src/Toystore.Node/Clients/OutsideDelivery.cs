@@ -1,0 +1,77 @@
+using Toystore.Commands;
+using Toystore.Core.Versions;
+using Toystore.Node.Copies;
+using Toystore.Node.Running;
+using Toystore.Node.Runtime;
+using Toystore.Storage;
+
+namespace Toystore.Node.Clients;
+
+/// <summary>Brings the log the versions that this node's copies have got from outside it (<see cref="OutsideVersions"/>).</summary>
+internal sealed class OutsideDelivery(OutsideVersions outside, Replica replica, LogCalls calls, TimeProvider time) : BackgroundLoop
+{
+    private const int RecordsAtOnce = 512;
+    private const int BytesAtOnce = 512 << 10;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan AfterFailure = TimeSpan.FromMilliseconds(250);
+
+    public override void Start()
+    {
+        outside.Arrived += Wakeup.Set;
+        base.Start();
+    }
+
+    protected override async Task WorkAsync()
+    {
+        while (true)
+        {
+            await Task.Delay(Pause, time, Stopping);
+            var records = outside.List();
+            if (records.Count == 0 && !outside.HasOverflowed)
+            {
+                await Wakeup.WaitAsync();
+            }
+            else if (!await TryDeliverAsync(records))
+            {
+                await Task.Delay(AfterFailure, time, Stopping);
+            }
+        }
+    }
+
+    private async Task<bool> TryDeliverAsync(List<OutsideVersions.Unlogged> listed)
+    {
+        for (var next = 0; next < listed.Count; )
+        {
+            var stamp = calls.Stamp;
+            var records = new List<(OutsideVersions.Unlogged Listed, Container Container)>();
+            var end = next;
+            for (var bytes = 0L; end < listed.Count && records.Count < RecordsAtOnce && bytes < BytesAtOnce; end++)
+            {
+                // A version is listed before the disk has it.
+                var key = listed[end].Key;
+                var held = replica.IsBeingWritten(StoreKey.Data(key)) ? default(HeldContainer?) : await replica.ReadRecordAsync(key, Stopping);
+                if (held is { Trouble: not RecordTrouble.Unreadable, Container: var container })
+                {
+                    records.Add((listed[end], container));
+                    bytes += ContainerCodec.SizeOf(container);
+                }
+            }
+
+            var stored = records.Where(static each => each.Container.LastWrite is not null).Select(static each => (each.Listed.Key, each.Container));
+            var reply = stored.Any() ? await calls.RunAsync(RecordCommands.Sync(stamp, stored)).AsTask().WaitAsync(Stopping) : Reply.Ok;
+            if (reply is Reply.Error)
+            {
+                return false;
+            }
+
+            if (reply is not Reply.Integer)
+            {
+                outside.Remove(records.Select(static each => each.Listed));
+                next = end;
+            }
+        }
+
+        return true;
+    }
+}

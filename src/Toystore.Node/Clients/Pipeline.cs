@@ -1,0 +1,332 @@
+using System.Runtime.InteropServices;
+using Toystore.Commands;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Routing;
+using Toystore.Node.Running;
+using Toystore.Node.Runtime;
+using Toystore.Node.Sockets;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Clients;
+
+/// <summary>Gathers the operations of this node's clients into batches for the log's leader. Safe to call from any thread.</summary>
+/// <remarks>
+/// There is one rule of order: a client has operations in at most one batch at a time, and the leader runs them as they stand there. All
+/// that the client sends meanwhile goes into a later batch together. An operation that is merged instead, or runs in steps, also keeps
+/// the client's later ones waiting.
+/// </remarks>
+internal sealed class Pipeline(
+    Sender sender,
+    LeaderFinder finder,
+    JobRouter merging,
+    CurrentCluster cluster,
+    NodeLimits limits,
+    TimeProvider time
+) : IJobRouter
+{
+    private const int SharedBatchesMax = 2; // one is filled at the leader while the other is synced
+    private const int OperationsMax = 1024;
+    private const int BytesMax = 1 << 20;
+    private const int TimeoutsOfBatch = 2; // for a takeover, and for the next leader's answer
+    private const int TimeoutsAlone = 30; // for a long script, or a large collection to load
+
+    private static readonly Reply NoLeader = Errors.Of(Refusals.NoLeader);
+    private static readonly Reply NoMajority = Errors.Of(
+        ErrorCause.Unavailable,
+        "A majority of the voting nodes cannot be reached; nothing was done. Try again when more nodes are up."
+    );
+
+    private readonly Lock _lock = new(); // guards the fields below, and all lines
+    private readonly Dictionary<ClientState, Line> _lines = []; // of the clients that have operations here
+    private readonly Queue<Line> _ready = [];
+    private int _sharedBatches;
+
+    public ValueTask<Reply> RunAsync(Slot? slot, Job job, IFollowUp? followUp = null)
+    {
+        var single = new SingleJob();
+        Submit(new Operation(job, single, 0) { FollowUp = followUp });
+        return single.Result;
+    }
+
+    public void Run(Job job, IFollowUp followUp, JobList list, int number) => Submit(new Operation(job, list, number) { FollowUp = followUp });
+
+    public ValueTask<Reply> RunInStepsAsync(Job job, Func<ValueTask<Reply>> steps)
+    {
+        var single = new SingleJob();
+        Submit(new Operation(job, single, 0) { Steps = steps });
+        return single.Result;
+    }
+
+    public async ValueTask<Reply> RunBesideAsync(Slot slot, Job job) =>
+        await sender.RunAsync([job], BatchKind.Poll, Deadline.After(limits.Timeout, time)) switch
+        {
+            [var reply] when reply is not (Reply.Skipped or Reply.Error { Cause: ErrorCause.Unavailable }) => reply,
+            null when !finder.IsOutOfReach => NoLeader,
+            [Reply.Skipped] => NoLeader,
+            _ => await MergeAsync(job, NoMajority),
+        };
+
+    public bool HasSilentLeader(Slot slot) => finder.Route is null && !finder.IsOutOfReach;
+
+    private void Submit(Operation operation)
+    {
+        operation.WaitsSince = time.GetTimestamp();
+        Line? line = null;
+        lock (_lock)
+        {
+            if (operation.Job.Client is { } client && _lines.TryGetValue(client, out line))
+            {
+                line.Waiting.Add(operation);
+                return;
+            }
+
+            line = new Line(operation.Job.Client);
+            line.Waiting.Add(operation);
+            if (line.Client is not null)
+            {
+                _lines.Add(line.Client, line);
+            }
+        }
+
+        Resume([line]);
+    }
+
+    // Lets lines go on whose operations are not under way.
+    private void Resume(ReadOnlySpan<Line> lines)
+    {
+        List<Line>? apart = null;
+        bool beginsBatch;
+        lock (_lock)
+        {
+            foreach (var line in lines)
+            {
+                if (line.Waiting is [{ Steps: not null } or { GoesAlone: true }, ..])
+                {
+                    (apart ??= []).Add(line);
+                }
+                else if (line.Waiting.Count > 0)
+                {
+                    _ready.Enqueue(line);
+                }
+                else if (line.Client is not null)
+                {
+                    _lines.Remove(line.Client);
+                }
+            }
+
+            beginsBatch = _ready.Count > 0 && _sharedBatches < SharedBatchesMax;
+            _sharedBatches += beginsBatch ? 1 : 0;
+        }
+
+        apart?.ForEach(line => _ = RunApartAsync(line));
+        if (beginsBatch)
+        {
+            _ = SendSharedAsync();
+        }
+    }
+
+    private async Unawaited SendSharedAsync()
+    {
+        while (true)
+        {
+            await SocketLoop.EndOfIteration; // so that all that has arrived is in the batch
+            var batch = new OutgoingOperations();
+            lock (_lock)
+            {
+                while (!batch.IsFull && _ready.TryDequeue(out var line))
+                {
+                    batch.TakeFrom(line);
+                }
+
+                if (batch.Lines.Count == 0)
+                {
+                    _sharedBatches--;
+                    return;
+                }
+            }
+
+            await SendAsync(batch, BatchKind.Shared, TimeoutsOfBatch);
+        }
+    }
+
+    private async Unawaited RunApartAsync(Line line)
+    {
+        await Task.Yield(); // steps that end at once must not nest
+        var batch = new OutgoingOperations();
+        Operation first;
+        lock (_lock)
+        {
+            first = line.Waiting[0];
+            if (first.Steps is null)
+            {
+                batch.TakeFrom(line);
+            }
+            else
+            {
+                line.Waiting.RemoveAt(0);
+            }
+        }
+
+        if (first.Steps is null)
+        {
+            await SendAsync(batch, BatchKind.Alone, TimeoutsAlone);
+            return;
+        }
+
+        try
+        {
+            first.Receiver.End(first.Number, await first.Steps(), problem: null);
+        }
+        catch (Exception problem)
+        {
+            first.Receiver.End(first.Number, reply: null, problem);
+        }
+
+        first.Receiver.Wake();
+        line.AnsweredAt = time.GetTimestamp();
+        Resume([line]);
+    }
+
+    private async ValueTask SendAsync(OutgoingOperations batch, BatchKind kind, int timeouts)
+    {
+        var operations = batch.Operations;
+        foreach (var abandoned in operations.FindAll(static operation => operation.Job.IsAbandoned?.Invoke() == true))
+        {
+            operations.Remove(abandoned);
+            abandoned.Receiver.End(abandoned.Number, Reply.NullArray.Instance, problem: null);
+            abandoned.Receiver.Wake();
+        }
+
+        var jobs = operations.Select(static operation => operation.Job).ToArray();
+        var deadline = Deadline.After(timeouts * limits.TimeoutOf(batch.Bytes), time);
+        var replies = jobs.Length == 0 ? [] : await sender.RunAsync(jobs, kind, deadline);
+        var isOutOfReach = replies is null && finder.IsOutOfReach;
+        var now = time.GetTimestamp();
+        List<Operation>? again = null;
+        IJobReceiver? unwoken = null;
+        for (var index = 0; index < operations.Count; index++)
+        {
+            var operation = operations[index];
+            var reply = replies?[index] ?? (isOutOfReach ? NoMajority : Reply.SendAgain.Instance);
+            if (FinalReplyOf(operation, reply, now) is not { } final)
+            {
+                (again ??= []).Add(operation);
+                continue;
+            }
+
+            if (unwoken != operation.Receiver)
+            {
+                unwoken?.Wake();
+                unwoken = operation.Receiver;
+            }
+
+            operation.Receiver.End(operation.Number, final, problem: null);
+        }
+
+        lock (_lock)
+        {
+            foreach (var ofLine in again?.GroupBy(static operation => operation.Line!) ?? [])
+            {
+                ofLine.Key.Waiting.InsertRange(0, ofLine);
+            }
+        }
+
+        unwoken?.Wake();
+        Resume(CollectionsMarshal.AsSpan(batch.Lines));
+    }
+
+    // Returns null for an operation that has not ended, and prepares its next step.
+    private Reply? FinalReplyOf(Operation operation, Reply reply, long now)
+    {
+        var job = operation.Job;
+        var line = operation.Line!;
+        operation.GoesAlone = reply is Reply.SendAlone;
+        if (reply is Reply.Error { Cause: ErrorCause.Unavailable })
+        {
+            operation.Steps = async () => await FollowUpAsync(operation, await MergeAsync(job, reply));
+            return null;
+        }
+
+        if (reply is Reply.Skipped)
+        {
+            // An operation has the whole timeout from the moment that it is its client's first.
+            var waited = time.GetElapsedTime(Math.Max(operation.WaitsSince, line.AnsweredAt), now);
+            return waited > TimeoutsOfBatch * limits.Timeout && !operation.GoesAlone ? NoLeader : null;
+        }
+
+        if (reply is Reply.Error && operation.FollowUp?.Follows(job, reply) == true)
+        {
+            operation.Steps = () => FollowUpAsync(operation, reply);
+            return null;
+        }
+
+        line.AnsweredAt = Errors.IsUnknown(reply) ? line.AnsweredAt : now;
+        return reply;
+    }
+
+    private static ValueTask<Reply> FollowUpAsync(Operation operation, Reply reply) =>
+        operation.FollowUp is { } followUp && followUp.Follows(operation.Job, reply) ? followUp.RunAsync(operation.Job, reply) : new(reply);
+
+    // An operation on several slots is refused here, and its follow-up may split it.
+    private ValueTask<Reply> MergeAsync(Job job, Reply refusal) =>
+        job is { OnlySlot: { } slot } && job.MayFallBack(cluster.Now) && !RecordCommands.Has(job)
+            ? merging.RunAsync(slot, job with { Client = null, Order = JobOrder.Slot })
+            : new(refusal);
+
+    // The operations of one client that are not under way, in order.
+    private sealed class Line(ClientState? client)
+    {
+        public ClientState? Client => client;
+
+        public List<Operation> Waiting { get; } = [];
+
+        public long AnsweredAt { get; set; }
+    }
+
+    private sealed class Operation(Job job, IJobReceiver receiver, int number)
+    {
+        public Job Job => job;
+
+        public IJobReceiver Receiver => receiver;
+
+        public int Number => number;
+
+        public IFollowUp? FollowUp { get; init; }
+
+        public Line? Line { get; set; }
+
+        public Func<ValueTask<Reply>>? Steps { get; set; } // what ends it in the place of a batch
+
+        public bool GoesAlone { get; set; }
+
+        public long WaitsSince { get; set; }
+    }
+
+    private sealed class OutgoingOperations
+    {
+        public List<Line> Lines { get; } = [];
+
+        public List<Operation> Operations { get; } = [];
+
+        public long Bytes { get; private set; }
+
+        public bool IsFull => Operations.Count >= OperationsMax || Bytes >= BytesMax;
+
+        public void TakeFrom(Line line)
+        {
+            var taken = 0;
+            for (; taken < line.Waiting.Count && line.Waiting[taken] is { Steps: null } operation && !IsFull; taken++)
+            {
+                operation.Line = line;
+                Operations.Add(operation);
+                Bytes += operation.Job.Bytes;
+            }
+
+            line.Waiting.RemoveRange(0, taken);
+            Lines.Add(line);
+        }
+    }
+}

@@ -1,0 +1,120 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Node.Jobs;
+using Toystore.Node.Running;
+using Toystore.Node.Runtime;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Clients;
+
+/// <summary>Sends a batch to the log's leader, and again to the next one, until it knows what has become of it. Safe to call from any thread.</summary>
+/// <remarks>
+/// A try is <em>open</em> until a node says that it has not run it. Only a batch without an open try may be merged instead, or an operation
+/// could run both in the log and beside it.
+/// </remarks>
+internal sealed class Sender(LeaderFinder finder, BatchService service, NodeRandom random, TimeProvider time)
+{
+    private static readonly Reply Unknown = Errors.MaybeDone("The leader was asked to run it, and no leader has answered in time.");
+
+    // Each has one batch under way at a time, so the leader needs one receipt for each. There are as many as were ever needed at once.
+    private readonly ConcurrentStack<Lane> _lanes = new();
+
+    /// <summary>Returns the replies of some operations. Null if no leader was found for a moment, and none of them has run.</summary>
+    /// <param name="jobs">The operations.</param>
+    /// <param name="kind">The kind of batch.</param>
+    /// <param name="deadline">The time after which no operation may begin.</param>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<Reply[]?> RunAsync(Job[] jobs, BatchKind kind, Deadline deadline)
+    {
+        var lane = _lanes.TryPop(out var free) ? free : new Lane(random.Next());
+        lane.LastNumber++;
+        try
+        {
+            var writes = Array.Exists(jobs, static job => job.IsWrite);
+            var hasOpenTry = false;
+            var known = 0L;
+            for (var tries = 0; !deadline.HasPassed(time); tries++)
+            {
+                if ((finder.Route ?? await finder.FindAsync()) is not { } route)
+                {
+                    if (hasOpenTry && !finder.IsOutOfReach)
+                    {
+                        continue;
+                    }
+
+                    break;
+                }
+
+                known = hasOpenTry ? known : route.Commit;
+                var named = new BatchTry(lane.Id, lane.LastNumber, route.Leader.Term, known, kind != BatchKind.Shared);
+                var answer = await TryAsync(route, named, jobs, kind, isFirst: tries == 0, deadline);
+                if (answer is BatchAnswer.Ran(var replies, _) && replies.Length == jobs.Length)
+                {
+                    return replies;
+                }
+
+                if (hasOpenTry && answer is BatchAnswer.Leads leads && leads.Leader == route.Leader)
+                {
+                    break; // the receipt may be gone
+                }
+
+                hasOpenTry |= writes && answer is BatchAnswer.Interrupted or BatchAnswer.Ran;
+                if (tries > 1)
+                {
+                    await Task.Delay(TimeSpan.FromMilliseconds(Math.Min(tries, 20)), time);
+                }
+            }
+
+            return hasOpenTry ? Array.ConvertAll(jobs, static job => job.IsWrite ? Unknown : Reply.SendAgain.Instance) : null;
+        }
+        finally
+        {
+            _lanes.Push(lane);
+        }
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<BatchAnswer> TryAsync(LeaderRoute route, BatchTry named, Job[] jobs, BatchKind kind, bool isFirst, Deadline deadline)
+    {
+        if (kind != BatchKind.Poll)
+        {
+            finder.BeginTry();
+        }
+
+        // A script that the leader lacks is one reason for a second try.
+        var answer = await service.SendAsync(route.Via, named, jobs, mayUseDigests: isFirst, deadline, route.Ended.Token);
+        if (kind != BatchKind.Poll)
+        {
+            finder.EndTry();
+        }
+
+        if (!(isFirst && answer is BatchAnswer.NotTaken))
+        {
+            finder.Note(route, answer);
+        }
+
+        return answer;
+    }
+
+    private sealed class Lane(ulong id)
+    {
+        public ulong Id => id;
+
+        public long LastNumber { get; set; }
+    }
+}
+
+/// <summary>The kinds of batch.</summary>
+internal enum BatchKind
+{
+    /// <summary>The operations of many clients. One that would hold up the others is sent back.</summary>
+    Shared,
+
+    /// <summary>The operations of one client, which may take long.</summary>
+    Alone,
+
+    /// <summary>A long poll, whose reply is held back.</summary>
+    Poll,
+}

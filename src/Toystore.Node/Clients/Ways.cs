@@ -1,0 +1,220 @@
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
+using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+using Toystore.Node.Running;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Clients;
+
+/// <summary>Chooses the way of a read or a write of one global key, for HTTP, .NET, and Redis clients with quorums of their own.</summary>
+/// <remarks>
+/// <code>
+/// Log      conditions, updates, and requests without a context, R or W, unless they ask for siblings
+/// Quorum   the others: Dynamo, with the log as one more owner. With R or W below a majority they do not wait for it
+/// Merge    Dynamo alone, on evidence that the log or the key is out of reach. Strict requests are refused instead
+/// </code>
+/// </remarks>
+internal sealed class Ways(
+    LogCalls log,
+    LeaderFinder finder,
+    ReadRouter readRouter,
+    WriteRouter writeRouter,
+    ReadCoordinator reads,
+    QuorumReader reader,
+    TopologyLearner learner,
+    OutsideVersions outside,
+    Reach reach,
+    NodeCounters counters,
+    NodeLimits limits,
+    TimerWheel wheel,
+    TimeProvider time
+) : IWays
+{
+    public async ValueTask<ReadOutcome> ReadAsync(
+        ClusterSnapshot cluster,
+        Key key,
+        ReadOptions options,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        var slot = Slot.Of(key);
+        var quorums = cluster.Ring.QuorumsOf(slot);
+        var needed = options.R ?? quorums.Reads;
+        var asksOwners = options.R is not null || (options.Policy ?? cluster.Topology.PolicyFor(key)) == ConflictPolicy.Siblings;
+        if (options.R <= quorums.Copies / 2 || RequestQuorums.ProblemOf(needed, "R", quorums, cluster) is not null)
+        {
+            return await readRouter.ReadAsync(cluster, key, options, deadline, cancellationToken);
+        }
+
+        while (true)
+        {
+            var stamp = log.Stamp;
+            var reading = asksOwners ? await ReadOwnersAsync(cluster, key, needed, options.Sloppy ?? true, deadline) : default;
+            if (asksOwners && reading.Container is null)
+            {
+                return reading.Failure(needed);
+            }
+
+            switch (await InTimeAsync(RecordCommands.Read(key, stamp, reading.Container), deadline))
+            {
+                case Reply.Bulk(var bytes) when RecordCommands.ContainerOf(bytes) is { } container:
+                    return reads.Shown(cluster, key, container, options, reading.StandIns);
+                case Reply.Integer:
+                    continue;
+                case Reply.Error { Cause: ErrorCause.Unavailable } refusal when options.Sloppy != false:
+                    reading = asksOwners ? reading : await ReadOwnersAsync(cluster, key, needed, sloppy: true, deadline);
+                    return ShownWithoutLog(cluster, key, reading, options, new ReadOutcome.Unavailable(needed, reading.Answers, refusal.Detail));
+                case var failure:
+                    var error = failure as Reply.Error;
+                    var isTransient = error?.Cause != ErrorCause.Unavailable;
+                    return new ReadOutcome.Unavailable(needed, 0, error?.Detail ?? Refusals.NoLeader.Detail) { IsTransient = isTransient };
+            }
+        }
+    }
+
+    public async ValueTask<WriteAttempt> WriteAsync(RoutedWrite write)
+    {
+        var (cluster, slot, key, value, options, deadline) = write;
+        if (options.IsOfRedis && cluster.RefusesWithoutMajority)
+        {
+            options = options with { Sloppy = false };
+            write = write with { Options = options };
+        }
+
+        var policy = options.Policy ?? cluster.Topology.PolicyFor(key);
+        var replacesAll = options is { W: null, Context: null } && policy != ConflictPolicy.Siblings;
+        if (!options.DependsOnValue && !replacesAll)
+        {
+            return await WriteByQuorumAsync(write);
+        }
+
+        var reply = await InTimeAsync(RecordCommands.Write(new PeerRequest.CoordinateWrite(key, value, options)), deadline);
+        if (RecordCommands.OutcomeOf(reply) is { } outcome)
+        {
+            return outcome;
+        }
+
+        var mayMerge = options.DependsOnValue ? WriteRouter.MayAddToShare(cluster, key, options) : options.Sloppy != false;
+        if (!mayMerge || reply is not Reply.Error { Cause: ErrorCause.Unavailable })
+        {
+            return FailureOf(reply, cluster.Electorate!.CommitQuorum);
+        }
+
+        // The default timeout starts anew, since finding that the log is out of reach may have used it up.
+        counters.CountFallback();
+        var anew = options.Timeout is null ? Deadline.After(limits.TimeoutOf(value?.Bytes.Length ?? 0), time) : deadline;
+        return options.DependsOnValue
+            ? await writeRouter.AddToShareAsync(cluster, slot, key, options)
+            : await writeRouter.RouteWriteAsync(write with { Deadline = anew });
+    }
+
+    public async ValueTask<ListOutcome?> BeforeListingAsync(Deadline deadline) =>
+        await InTimeAsync(RecordCommands.Named(NodeCommands.Flush), deadline) is Reply.Error { Cause: not ErrorCause.Unavailable } error
+            ? new ListOutcome.Unavailable(error.Detail) { IsTransient = true }
+            : null;
+
+    private static WriteOutcome FailureOf(Reply reply, int copies) =>
+        reply switch
+        {
+            Reply.Error { Cause: ErrorCause.Unknown } error => new WriteOutcome.Unknown(copies, 0, error.Detail),
+            Reply.Error { Cause: ErrorCause.DiskFull } error => new WriteOutcome.NotDone(NotDoneReason.DiskFull, error.Detail),
+            Reply.Error { Cause: ErrorCause.Unavailable } error => new WriteOutcome.NotDone(NotDoneReason.Unavailable, error.Detail),
+            Reply.Error error => Refusals.Transient(error.Detail),
+            _ => new WriteOutcome.Unknown(copies, 0, "The leader's answer cannot be read."),
+        };
+
+    // The copies lag behind the log, however many of them answer. They are only known to have what was written beside it.
+    private ReadOutcome ShownWithoutLog(ClusterSnapshot cluster, Key key, QuorumReading reading, ReadOptions options, ReadOutcome refusal)
+    {
+        if (reading.Container is not { } container)
+        {
+            return reading.Failure(options.R ?? cluster.Ring.QuorumsOf(Slot.Of(key)).Reads);
+        }
+
+        var shown = reads.Shown(cluster, key, container, options, reading.StandIns);
+        if (outside.IsWrittenHere(key, container))
+        {
+            counters.CountFallback();
+            return shown;
+        }
+
+        if (!reach.AcceptsStale(options))
+        {
+            return refusal;
+        }
+
+        counters.CountStaleRead();
+        return shown with { MayBeStale = true };
+    }
+
+    private async ValueTask<WriteAttempt> WriteByQuorumAsync(RoutedWrite write)
+    {
+        var (cluster, slot, key, _, options, deadline) = write;
+        var quorums = cluster.Ring.QuorumsOf(slot);
+        var w = options.W ?? quorums.Writes;
+        var needsLog = options.Sloppy == false;
+        if (needsLog && finder.IsOutOfReach)
+        {
+            return Refusals.TooFewVoters;
+        }
+
+        var attempt = await writeRouter.RouteWriteAsync(write);
+        if (attempt.Outcome is not WriteOutcome.Done done || (w <= quorums.Copies / 2 && !needsLog) || (finder.IsOutOfReach && !needsLog))
+        {
+            return attempt;
+        }
+
+        // So many owners that one of them has the write, or what has replaced it.
+        var covering = Math.Clamp(quorums.Copies - w + 1, 1, quorums.Copies);
+        while (true)
+        {
+            var stamp = log.Stamp;
+            var reading = await ReadOwnersAsync(cluster, key, covering, sloppy: !needsLog, deadline);
+            var reply = reading.Container switch
+            {
+                null => Errors.Of(reach.LacksReaders(cluster, slot, covering) ? ErrorCause.Unavailable : ErrorCause.Transient, reading.Detail),
+                { LastWrite: null } => Reply.Ok,
+                var container => await InTimeAsync(RecordCommands.Sync(stamp, [(key, container)]), deadline),
+            };
+            if (reply is Reply.Error error && (needsLog || error.Cause != ErrorCause.Unavailable))
+            {
+                return new WriteOutcome.Unknown(w, done.Copies, $"The owners have stored it, but the leader may not have it yet. {error.Detail}");
+            }
+
+            if (reply is not Reply.Integer)
+            {
+                return attempt;
+            }
+        }
+    }
+
+    private async ValueTask<QuorumReading> ReadOwnersAsync(ClusterSnapshot cluster, Key key, int needed, bool sloppy, Deadline deadline)
+    {
+        while (true)
+        {
+            var reading = await reader.ReadAsync(cluster, key, needed, sloppy, deadline, CancellationToken.None);
+            if (reading.Container is not null || !reading.Newer.IsThere || await learner.LearnAsync(reading.Newer, deadline) is not { } newer)
+            {
+                return reading;
+            }
+
+            cluster = cluster.ContinueIn(newer, key);
+            needed = Math.Min(needed, cluster.Ring.QuorumsOf(Slot.Of(key)).Copies);
+        }
+    }
+
+    // The operation is withdrawn if it has not been sent by the deadline. Otherwise nobody knows what becomes of it.
+    private async ValueTask<Reply> InTimeAsync(Job job, Deadline deadline)
+    {
+        var running = log.RunAsync(job with { Deadline = deadline }).AsTask();
+        return running.IsCompleted || await Alarm.EndsBeforeAsync(running, deadline, wheel) ? await running
+            : job.IsWrite ? Errors.MaybeDone("The leader has not answered in time.")
+            : Errors.Of(Refusals.NoLeader);
+    }
+}

@@ -1,0 +1,186 @@
+using Toystore.Core;
+using Toystore.Core.Logs;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
+using Toystore.Storage;
+
+namespace Toystore.Node.Copies;
+
+/// <summary>
+/// The records in this node's copies that have a version from outside the log, which the log may not have yet: that of a quorum write or a
+/// fallback (docs/protocols/writing-behind.md). Safe to call from any thread.
+/// </summary>
+/// <remarks>
+/// The list needs no disk. Such a version holds its slot's floor down until the log has it, so the scan that builds the slot's tree finds
+/// it again: it is above the floor, and its dot has no term's actor.
+/// </remarks>
+internal sealed class OutsideVersions(IStore store, SlotFloors floors, CurrentCluster cluster)
+{
+    private const int RecordsMax = 200_000;
+    private const int RescansAtOnce = 64;
+
+    private readonly Lock _lock = new(); // guards the fields below
+    private readonly Dictionary<Key, Unlogged> _records = [];
+    private readonly SlotSet _overflowed = new(); // slots with further records, for which the list had no room
+    private int _count; // of the records, to be read without the lock
+
+    /// <summary>Raised when the list gets its first record.</summary>
+    public event Action? Arrived;
+
+    /// <summary>Returns the actor of the writes that the leader of a term makes. No node has the id 0.</summary>
+    public static ActorId ActorOf(Term term) => new(default, term.Nonce);
+
+    /// <summary>True if a container has a version that the log may lack. The log has all below the floor.</summary>
+    public static bool AreIn(Container container)
+    {
+        foreach (var version in container.Siblings)
+        {
+            if (IsOutside(version.Dot, container.Context.Floor))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Notes the versions that a change adds to a copy, before it is handed to the store.</summary>
+    public void NoteChange(in StoreKey place, Container before, Container after)
+    {
+        foreach (var version in after.Siblings)
+        {
+            if (IsOutside(version.Dot, after.Context.Floor) && !before.Context.Covers(version.Dot))
+            {
+                Note(place, version.Dot);
+            }
+        }
+    }
+
+    /// <summary>Notes the versions of a record that a scan has found. <paramref name="listed"/>: the highest reading in it.</summary>
+    public void NoteFound(in StorePlace place, ReadOnlySpan<byte> key, ReadOnlySpan<byte> record, HybridTime listed)
+    {
+        if (listed > floors[place.Slot])
+        {
+            var found = place.KeyOf(Key.From(key.ToArray()));
+            if (RecordFormat.TryDecodeWithoutValues(found, record, out var container, out _))
+            {
+                NoteChange(found, Container.Empty, container);
+            }
+        }
+    }
+
+    /// <summary>Notes one version of a copy.</summary>
+    public void Note(in StoreKey place, Dot dot)
+    {
+        if (!IsOutside(dot, floors[place.Slot]) || cluster.Now.IsLocal(place.Key.Span))
+        {
+            return;
+        }
+
+        bool isFirst;
+        lock (_lock)
+        {
+            isFirst = _records.Count == 0;
+            if (_records.TryGetValue(place.Key, out var known))
+            {
+                _records[known.Key] = new Unlogged(known.Key, known.Dots.With(dot), dot.Time < known.Lowest ? dot.Time : known.Lowest);
+            }
+            else if (_records.Count < RecordsMax)
+            {
+                var key = Key.From(place.Key.Span.ToArray());
+                _records[key] = new Unlogged(key, VersionVector.Of(dot), dot.Time);
+            }
+            else
+            {
+                _overflowed.Add(place.Slot);
+            }
+
+            _count = _records.Count;
+        }
+
+        if (isFirst)
+        {
+            Arrived?.Invoke();
+        }
+    }
+
+    /// <summary>Notes a container that has come from the log.</summary>
+    public void NoteLogged(Key key, Container container)
+    {
+        if (Volatile.Read(ref _count) == 0)
+        {
+            return;
+        }
+
+        lock (_lock)
+        {
+            if (_records.TryGetValue(key, out var known) && container.Context.Covers(known.Dots))
+            {
+                _records.Remove(key);
+                _count = _records.Count;
+            }
+        }
+    }
+
+    /// <summary>True if a record is listed.</summary>
+    public bool Has(Key key)
+    {
+        lock (_lock)
+        {
+            return _records.ContainsKey(key);
+        }
+    }
+
+    /// <summary>Returns the listed records. While there is room, it has some of the slots scanned whose records did not fit.</summary>
+    public List<Unlogged> List()
+    {
+        lock (_lock)
+        {
+            foreach (var slot in _records.Count < RecordsMax / 2 ? _overflowed.ToArray().Take(RescansAtOnce) : [])
+            {
+                store.Trees.Suspect(slot);
+                _overflowed.Remove(slot);
+            }
+
+            return [.. _records.Values];
+        }
+    }
+
+    /// <summary>Removes records that the log has now, unless they have got another version since they were listed.</summary>
+    public void Remove(IEnumerable<Unlogged> delivered)
+    {
+        lock (_lock)
+        {
+            foreach (var record in delivered.Where(record => ReferenceEquals(_records.GetValueOrDefault(record.Key), record)))
+            {
+                _records.Remove(record.Key);
+            }
+
+            _count = _records.Count;
+        }
+    }
+
+    /// <summary>Returns the slots in which the log may lack a version up to a mark, so that their floors must not reach it.</summary>
+    public SlotSet SlotsUpTo(HybridTime mark)
+    {
+        lock (_lock)
+        {
+            var slots = new SlotSet(SlotSet.All().Slots().Where(slot => !store.Trees.IsReady(slot))).Union(_overflowed);
+            foreach (var record in _records.Values.Where(record => record.Lowest <= mark))
+            {
+                slots.Add(Slot.Of(record.Key));
+            }
+
+            return slots;
+        }
+    }
+
+    private static bool IsOutside(Dot dot, HybridTime floor) => dot.Actor.Node != default && dot.Time > floor;
+
+    /// <summary>A record with versions that the log may lack.</summary>
+    /// <param name="Key">The key of the record.</param>
+    /// <param name="Dots">The versions.</param>
+    /// <param name="Lowest">The reading of the earliest.</param>
+    internal sealed record Unlogged(Key Key, VersionVector Dots, HybridTime Lowest);
+}

@@ -1,0 +1,23 @@
+using Microsoft.Extensions.Logging;
+using Toystore.Core;
+using Toystore.Core.Logs;
+
+namespace Toystore.Node.Logs;
+
+internal static partial class Log
+{
+    [LoggerMessage(3200, LogLevel.Information, "This node leads the log, in term {Term}.")]
+    public static partial void Elected(this ILogger logger, Term term);
+
+    [LoggerMessage(3201, LogLevel.Information, "This node no longer leads the log.")]
+    public static partial void Deposed(this ILogger logger);
+
+    [LoggerMessage(3202, LogLevel.Warning, "The leader lacks entries that were committed. Their writes are lost, unless owners have them.")]
+    public static partial void Diverged(this ILogger logger);
+
+    [LoggerMessage(3203, LogLevel.Error, "The leader has failed, and steps down.")]
+    public static partial void LeaderFailed(this ILogger logger, Exception problem);
+
+    [LoggerMessage(3204, LogLevel.Information, "This node asks {Successor} to lead the log.")]
+    public static partial void HandsOver(this ILogger logger, NodeId successor);
+}

@@ -1,0 +1,170 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+using Toystore.Core;
+using Toystore.Core.Bytes;
+using Toystore.Core.Logs;
+using Toystore.Node.Copies;
+using Toystore.Storage;
+
+namespace Toystore.Node.Logs;
+
+/// <summary>Keeps a voter's term and entries in the node's store (docs/protocols/storage.md). One call at a time.</summary>
+/// <remarks>
+/// Each <see cref="LogWrite"/> is one record, a <em>segment</em>, named <c>log/</c> and a number that counts up. Segments are never
+/// rewritten. Most are deleted within seconds, so they never get from the store's own log into its tables.
+/// </remarks>
+internal sealed class LogStore(IStore store, TimeProvider time)
+{
+    private const byte Version = 1;
+    private const int PageRecords = 1024;
+    private const int PageBytes = 8 << 20;
+
+    private static readonly TimeSpan BetweenReads = TimeSpan.FromMilliseconds(250);
+
+    private readonly Queue<(long Number, long End)> _segments = [];
+    private long _lastNumber;
+
+    private static ReadOnlySpan<byte> Prefix => "log/"u8;
+
+    /// <summary>Reads the disk; call it once. Returns null if it has no log. A log with a damaged segment counts as lost.</summary>
+    public async Task<LogWrite?> LoadAsync(CancellationToken cancellationToken)
+    {
+        var segments = await ReadSegmentsAsync(cancellationToken);
+        if (segments.Count == 0)
+        {
+            return null;
+        }
+
+        foreach (var (number, write) in segments)
+        {
+            _segments.Enqueue((number, write?.Piece.End ?? 0));
+            _lastNumber = number;
+        }
+
+        var writes = segments.Values.OfType<LogWrite>().ToList();
+        var piece = writes.Count == segments.Count ? Join(writes) : null;
+        return piece is null
+            ? LogWrite.Missing with
+            {
+                Term = writes.LastOrDefault()?.Term ?? default,
+            }
+            : writes[^1] with
+            {
+                Piece = piece,
+            };
+    }
+
+    /// <summary>Syncs a write, and deletes the segments that it outdates. Returns false if the disk may not have it.</summary>
+    public async ValueTask<bool> WriteAsync(LogWrite write)
+    {
+        var piece = write.Piece;
+        var outdated = piece.Previous == piece.Cut ? _segments.Count : _segments.TakeWhile(each => each.End <= piece.Cut.Index).Count();
+
+        // A full disk is emptied through the log, so the log may use the reserve.
+        var batch = new StoreBatch { MakesRoom = true, Expected = outdated + 1 };
+        foreach (var (number, _) in _segments.Take(outdated))
+        {
+            batch.Delete(PlaceOf(number));
+        }
+
+        _lastNumber++;
+        batch.Put(PlaceOf(_lastNumber), Encode(PlaceOf(_lastNumber), write));
+        var outcome = await Replica.OutcomeOfAsync(store.WriteAsync(batch, Durability.Fsync, CancellationToken.None));
+        if (!Replica.IsRefusal(outcome))
+        {
+            _segments.Enqueue((_lastNumber, piece.End));
+        }
+
+        for (; outcome == StoreWrite.Done && outdated > 0; outdated--)
+        {
+            _segments.Dequeue();
+        }
+
+        return outcome == StoreWrite.Done;
+    }
+
+    private static StoreKey PlaceOf(long number)
+    {
+        var name = new byte[Prefix.Length + sizeof(long)];
+        Prefix.CopyTo(name);
+        BinaryPrimitives.WriteInt64BigEndian(name.AsSpan(Prefix.Length), number);
+        return new StoreKey(StoreArea.Votes, default, Key.From(name));
+    }
+
+    private static ReadOnlyMemory<byte> Encode(StoreKey place, LogWrite write)
+    {
+        var record = new ArrayBufferWriter<byte>(RecordFrame.HeaderLength + LogCodec.SizeBound(write.Piece));
+        var to = new ByteWriter(record);
+        to.Take(RecordFrame.HeaderLength);
+        to.U8(Version);
+        to.LogWrite(write);
+        SystemRecord.Seal(place, MemoryMarshal.AsMemory(record.WrittenMemory).Span);
+        return record.WrittenMemory;
+    }
+
+    private static LogWrite? Decode(StoreRecord record)
+    {
+        var isSound = SystemRecord.TryDecode(record.Key, record.Bytes, out var payload);
+        var from = new ByteReader(payload);
+        from.Require(isSound && from.U8() == Version);
+        var write = from.LogWrite();
+        return from.IsWhole ? write : null;
+    }
+
+    // Returns the entries since the last cut; null if some are missing.
+    private static LogPiece? Join(List<LogWrite> writes)
+    {
+        var cut = writes[^1].Piece.Cut;
+        var log = new LogEntries();
+        foreach (var piece in writes.Select(static write => write.Piece))
+        {
+            if (piece.Previous.Index >= log.Cut.Index && log.Has(piece.Previous))
+            {
+                log.TruncateAfter(piece.Previous.Index);
+            }
+            else
+            {
+                log.RestartAt(piece.Previous);
+            }
+
+            foreach (var entry in piece.Entries)
+            {
+                log.Add(entry);
+            }
+        }
+
+        return cut.Index >= log.Cut.Index && log.Has(cut) ? log.After(cut.Index, long.MaxValue) with { Cut = cut } : null;
+    }
+
+    // A block that stays unreadable ends every scan. The voter then takes no part, like one whose disk hangs.
+    private async Task<SortedDictionary<long, LogWrite?>> ReadSegmentsAsync(CancellationToken cancellationToken)
+    {
+        var segments = new SortedDictionary<long, LogWrite?>();
+        for (Key? after = null; ; )
+        {
+            StorePage page;
+            try
+            {
+                page = await store.ScanAsync(StoreArea.Votes, default, after, default, PageRecords, PageBytes, cancellationToken);
+            }
+            catch (StoreException)
+            {
+                await Task.Delay(BetweenReads, time, cancellationToken);
+                continue;
+            }
+
+            foreach (var record in page.Records.Where(static record => record.Key.Key.Span.StartsWith(Prefix)))
+            {
+                segments[BinaryPrimitives.ReadInt64BigEndian(record.Key.Key.Span[Prefix.Length..])] = Decode(record);
+            }
+
+            if (page.Complete)
+            {
+                return segments;
+            }
+
+            after = page.Records[^1].Key.Key;
+        }
+    }
+}

@@ -1,0 +1,329 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Logging;
+using Toystore.Core;
+using Toystore.Core.Bytes;
+using Toystore.Core.Logs;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Peers;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+using Toystore.Node.Rounds;
+using Toystore.Node.Runtime;
+using Toystore.Node.Sockets;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Logs;
+
+/// <summary>
+/// This node's part in the log (docs/protocols/log.md): the loop that connects its <see cref="LogVoter"/> with the disk, the other voters
+/// and the clock. Every member runs one, since any may become a voter.
+/// </summary>
+/// <remarks>
+/// The loop owns the voter and, while this node leads, the <see cref="ITenure"/>. Other threads reach both through <see cref="Post"/> or
+/// <see cref="Turn"/>, so neither needs a lock.
+/// </remarks>
+internal sealed class ReplicatedLog(
+    CurrentCluster cluster,
+    IPeers peers,
+    LogStore store,
+    LeaderRank rank,
+    Random random,
+    TimeProvider time,
+    ILogger logger
+) : BackgroundLoop
+{
+    private static readonly LogOptions Options = new();
+    private static readonly TimeSpan MessageTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan AfterFailedWrite = TimeSpan.FromMilliseconds(100);
+
+    private readonly ConcurrentQueue<Action> _inbox = new(); // bounded by the calls that peers and clients may have under way
+    private volatile LogVoter? _voter; // null until the disk has been read
+    private volatile LogLeader? _leader;
+    private volatile ITenure? _tenure;
+    private Topology? _topology;
+    private Deadline? _alarmAt;
+
+    /// <summary>Raised on the loop when <see cref="Leader"/> has changed.</summary>
+    public event Action? LeaderChanged;
+
+    /// <summary>The context of the loop; null for that of its starter.</summary>
+    public SynchronizationContext? Home { get; init; }
+
+    /// <summary>Completes the log that the disk has, or null, with what other members know about the disk.</summary>
+    public required Func<LogWrite?, CancellationToken, Task<LogWrite>> JudgeDiskAsync { get; init; }
+
+    /// <summary>Begins the work of a term, given all entries since the cut.</summary>
+    public required Func<Term, LogPiece, ITenure> BeginTenure { get; init; }
+
+    /// <summary>The leader that this node follows, or is; null if it knows none.</summary>
+    public LogLeader? Leader => _leader;
+
+    /// <summary>The work of this node as the leader; null if it does not lead.</summary>
+    public ITenure? Tenure => _tenure;
+
+    /// <summary>True if this node can help to elect a leader: it has its log, and can add to it.</summary>
+    public bool IsAble => _voter is { Trust: not DiskTrust.Lost } && !IsDiskRefusing;
+
+    /// <summary>An awaitable that goes on in the loop, up to the next <c>await</c>.</summary>
+    public LoopTurn Turn => new(this);
+
+    /// <summary>The index of the last committed piece. Only for the loop.</summary>
+    public long Commit => _voter!.Commit;
+
+    /// <summary>The index that the next entry will begin at. Only for the loop.</summary>
+    public long NextIndex => _voter!.Last.Index + 1;
+
+    private bool IsDiskRefusing
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
+    private Instant Now => new(time.GetElapsedTime(0, time.GetTimestamp()).Ticks);
+
+    public override void Start() =>
+        Detached.Start(
+            () =>
+            {
+                base.Start();
+                return Task.CompletedTask;
+            },
+            Home ?? SynchronizationContext.Current
+        );
+
+    /// <summary>Has the loop run an action, and then its other work.</summary>
+    public void Post(Action action)
+    {
+        _inbox.Enqueue(action);
+        Wakeup.Set();
+    }
+
+    /// <summary>Has the loop look at the topology, and call <see cref="ITenure.Work"/>.</summary>
+    public void Wake() => Wakeup.Set();
+
+    /// <summary>Takes a message from another voter.</summary>
+    public PeerReply Receive(NodeId from, ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new ByteReader(bytes);
+        var message = reader.Message();
+        if (!reader.IsWhole)
+        {
+            return new PeerReply.Failed("the message about the log cannot be read");
+        }
+
+        if (_voter is { } voter)
+        {
+            Post(() => voter.Receive(from, message, Now));
+        }
+
+        return PeerReply.Here.Instance;
+    }
+
+    /// <summary>Ends the wait for a voter that a call has not reached, if it refuses connections.</summary>
+    public void NoteUnreached(NodeId node)
+    {
+        if (_voter is { } voter && rank.IsRefusing(node))
+        {
+            Post(() => voter.NoteUnreachable(node, Now));
+        }
+    }
+
+    /// <summary>Asks another voter to lead. Only for <see cref="ITenure.Work"/>.</summary>
+    public void HandOver(NodeId successor)
+    {
+        logger.HandsOver(successor);
+        _voter!.HandOver(successor);
+    }
+
+    /// <summary>Appends a copy of an entry of any length. Only for <see cref="ITenure.Work"/>.</summary>
+    public LogMark Append(ReadOnlyMemory<byte> entry)
+    {
+        var mark = default(LogMark);
+        foreach (var piece in EntryPieces.Split(entry))
+        {
+            mark = _voter!.Append(piece);
+        }
+
+        return mark;
+    }
+
+    /// <inheritdoc cref="LogVoter.Confirm"/>
+    public LogMark Confirm() => _voter!.Confirm();
+
+    /// <inheritdoc cref="LogVoter.HasReached"/>
+    public bool HasReached(LogMark mark) => _voter!.HasReached(mark);
+
+    /// <summary>Drops the committed entries that begin before an index. Only for <see cref="ITenure.Work"/>.</summary>
+    public void CutBefore(long index) => _voter!.Cut(index - 1);
+
+    protected override async Task WorkAsync()
+    {
+        var stored = await JudgeDiskAsync(await store.LoadAsync(Stopping), Stopping);
+        var voter = new LogVoter(cluster.Now.Self, cluster.Now.Electorate!, stored, Options, random, Now);
+        using var alarm = time.CreateTimer(_ => Wake(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _voter = voter;
+        try
+        {
+            while (true)
+            {
+                SetAlarm(alarm, voter, TakeTurn(voter));
+                await Wakeup.WaitAsync();
+                await SocketLoop.EndOfIteration; // so that all that has arrived shares one entry
+                Stopping.ThrowIfCancellationRequested();
+            }
+        }
+        finally
+        {
+            _voter = null;
+            EndTenure();
+        }
+    }
+
+    private Deadline? TakeTurn(LogVoter voter)
+    {
+        Deadline? due = null;
+        try
+        {
+            FollowTopology(voter);
+            for (var left = _inbox.Count; left > 0 && _inbox.TryDequeue(out var action); left--)
+            {
+                action();
+                CarryOutEffects(voter);
+            }
+
+            voter.Rank = rank.Own;
+            voter.Advance(Now);
+            CarryOutEffects(voter);
+            due = _tenure?.Work();
+        }
+        catch (Exception problem) when (voter.Leader == cluster.Now.Self)
+        {
+            // The leader's memory is in an unknown state, but the log is not. The next term begins from that.
+            logger.LeaderFailed(problem);
+            voter.Resign(Now);
+            Wake();
+        }
+
+        CarryOutEffects(voter);
+        NoteLeader(voter);
+        if (voter.BeginWrite() is { } write)
+        {
+            _ = WriteAsync(voter, write);
+        }
+
+        return due;
+    }
+
+    private void FollowTopology(LogVoter voter)
+    {
+        var now = cluster.Now;
+        if (now.Topology != _topology)
+        {
+            _topology = now.Topology;
+            voter.Reconfigure(now.Electorate!, Now);
+            CarryOutEffects(voter);
+        }
+    }
+
+    private void CarryOutEffects(LogVoter voter)
+    {
+        while (voter.Effects.TryDequeue(out var effect))
+        {
+            switch (effect)
+            {
+                case LogEffect.Send(var to, var message):
+                    _ = SendAsync(to, message);
+                    break;
+                case LogEffect.Elected(var term):
+                    logger.Elected(term);
+                    _tenure = BeginTenure(term, voter.ReadAll());
+                    break;
+                case LogEffect.Deposed:
+                    logger.Deposed();
+                    EndTenure();
+                    break;
+                case LogEffect.Diverged:
+                    logger.Diverged();
+                    break;
+                default:
+                    break; // followers apply nothing, and a leader asks which of its marks are reached
+            }
+        }
+    }
+
+    private void EndTenure()
+    {
+        var tenure = _tenure;
+        _tenure = null;
+        tenure?.End();
+    }
+
+    private void NoteLeader(LogVoter voter)
+    {
+        if (voter.Leader != _leader?.Node || (_leader is not null && voter.Term != _leader.Term))
+        {
+            _leader = voter.Leader is { } node ? new LogLeader(node, voter.Term) : null;
+            LeaderChanged?.Invoke();
+        }
+    }
+
+    // An alarm that rings early only costs a turn, so it is moved only to an earlier time.
+    private void SetAlarm(ITimer alarm, LogVoter voter, Deadline? tenureDue)
+    {
+        var wait = voter.NextDeadline == Instant.Never ? MessageTimeout : TimeSpan.FromTicks(voter.NextDeadline.Ticks - Now.Ticks);
+        var due = Deadline.After(wait, time);
+        if (tenureDue?.Timestamp < due.Timestamp)
+        {
+            due = tenureDue.Value;
+        }
+
+        if (_alarmAt is not { } set || set.Remaining(time) <= TimeSpan.FromMilliseconds(1) || due.Timestamp < set.Timestamp)
+        {
+            _alarmAt = due;
+            alarm.Change(due.Remaining(time) + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
+        }
+    }
+
+    private async Unawaited SendAsync(NodeId to, LogMessage message)
+    {
+        var piece = (message as LogMessage.Append)?.Piece ?? (message as LogMessage.Fetched)?.Piece;
+        var bytes = new ArrayBufferWriter<byte>(LogCodec.SizeBound(piece));
+        new ByteWriter(bytes).Message(message);
+        var request = new PeerRequest.ToVoter(bytes.WrittenMemory);
+        var reply = await peers.CallAsync(to, cluster.Now.Epoch, request, Deadline.After(MessageTimeout, time), CancellationToken.None);
+        if (reply is PeerReply.Unreachable)
+        {
+            NoteUnreached(to);
+        }
+    }
+
+    private async Unawaited WriteAsync(LogVoter voter, LogWrite write)
+    {
+        var isSynced = await store.WriteAsync(write);
+        IsDiskRefusing = !isSynced;
+        if (!isSynced)
+        {
+            await Task.Delay(AfterFailedWrite, time);
+        }
+
+        Post(() => voter.EndWrite(isSynced, Now));
+    }
+
+    /// <summary>The awaiter of <see cref="Turn"/>. After the node has stopped it never goes on.</summary>
+    internal readonly struct LoopTurn(ReplicatedLog log) : INotifyCompletion
+    {
+        public bool IsCompleted => false;
+
+        public LoopTurn GetAwaiter() => this;
+
+        public void OnCompleted(Action continuation) => log.Post(continuation);
+
+        public void GetResult() { }
+    }
+}
+
+/// <summary>The leader of a term.</summary>
+internal sealed record LogLeader(NodeId Node, Term Term);

@@ -1,0 +1,133 @@
+using System.Buffers;
+using Toystore.Calls;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Agreement;
+using Toystore.Core.Bytes;
+using Toystore.Core.Logs;
+using Toystore.Node.Clients;
+using Toystore.Node.Jobs;
+using Toystore.Node.Logs;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+using Toystore.Node.Rounds;
+using Toystore.Node.Voting;
+
+namespace Toystore.Node.Running;
+
+/// <summary>The name of one try of a batch.</summary>
+/// <param name="Sender">The random id of a sender, which has one batch under way at a time.</param>
+/// <param name="Number">The number of the batch. It ends all earlier batches of the sender.</param>
+/// <param name="Term">The only term in which the try may run.</param>
+/// <param name="Known">A length of the log that was committed before any open try of the batch was sent.</param>
+/// <param name="IsAlone">True for the operations of one client, which may wait as long as they need.</param>
+internal readonly record struct BatchTry(ulong Sender, long Number, Term Term, long Known, bool IsAlone)
+{
+    /// <summary>Reads what <see cref="Write"/> has written.</summary>
+    public static BatchTry Read(ref ByteReader from) => new(from.U64(), from.Long(), from.Term(), from.Long(), from.Bool());
+
+    /// <summary>Writes the name.</summary>
+    public void Write(ByteWriter to)
+    {
+        to.U64(Sender);
+        to.Long(Number);
+        to.Term(Term);
+        to.Long(Known);
+        to.Bool(IsAlone);
+    }
+}
+
+/// <summary>The answer to a try of a batch, or to the question who leads.</summary>
+internal abstract record BatchAnswer
+{
+    private BatchAnswer() { }
+
+    private enum Kind : byte
+    {
+        Ran,
+        Leads,
+        NoLeader,
+        NotTaken,
+        Interrupted,
+    }
+
+    /// <summary>Decodes the reply of a peer.</summary>
+    public static BatchAnswer Of(PeerReply reply)
+    {
+        if (reply is not PeerReply.OfLog(var bytes))
+        {
+            return LeaderSearch.IsNotTaken(reply) ? NotTaken.Instance : Interrupted.Instance;
+        }
+
+        var from = new ByteReader(bytes);
+        BatchAnswer? answer = (Kind)from.U8((int)Kind.Interrupted) switch
+        {
+            Kind.Ran => ReadRan(ref from),
+            Kind.Leads => new Leads(new LogLeader(new NodeId(from.U64()), from.Term()), from.Long()),
+            Kind.NoLeader => new NoLeader(from.Bool()),
+            Kind.NotTaken => NotTaken.Instance,
+            _ => Interrupted.Instance,
+        };
+        return from.IsWhole && answer is not null ? answer : Interrupted.Instance;
+    }
+
+    /// <summary>Encodes the answer for a peer.</summary>
+    public PeerReply ToReply()
+    {
+        var replies = this is Ran { Replies: var all } ? JobCodec.Encode(all) : default;
+        var bytes = new ArrayBufferWriter<byte>(replies.Length + 64);
+        var to = new ByteWriter(bytes);
+        switch (this)
+        {
+            case Ran ran:
+                to.U8((byte)Kind.Ran);
+                to.Long(ran.Commit);
+                to.Counted(replies.Span);
+                break;
+            case Leads leads:
+                to.U8((byte)Kind.Leads);
+                to.U64(leads.Leader.Node.Value);
+                to.Term(leads.Leader.Term);
+                to.Long(leads.Commit);
+                break;
+            case NoLeader none:
+                to.U8((byte)Kind.NoLeader);
+                to.Bool(none.IsAble);
+                break;
+            default:
+                to.U8((byte)(this is NotTaken ? Kind.NotTaken : Kind.Interrupted));
+                break;
+        }
+
+        return new PeerReply.OfLog(bytes.WrittenMemory);
+    }
+
+    private static Ran? ReadRan(ref ByteReader from)
+    {
+        var commit = from.Long();
+        return JobCodec.DecodeReplies(from.Counted()) is { } replies ? new Ran(replies, commit) : null;
+    }
+
+    /// <summary>The batch has run, and is committed. An operation that has not run has the reply <see cref="Reply.Skipped"/>.</summary>
+    public sealed record Ran(Reply[] Replies, long Commit) : BatchAnswer;
+
+    /// <summary>The try has not run: it names another term, or was first sent too long ago. Also the answer to the question who leads.</summary>
+    public sealed record Leads(LogLeader Leader, long Commit) : BatchAnswer;
+
+    /// <summary>The try has not run, since the voter reaches no leader. <paramref name="IsAble"/>: true if it can help to elect one.</summary>
+    public sealed record NoLeader(bool IsAble) : BatchAnswer;
+
+    /// <summary>The try has not reached the leader, or the leader lacks a script that it names by its digest.</summary>
+    public sealed record NotTaken : BatchAnswer
+    {
+        /// <summary>The only instance.</summary>
+        public static readonly NotTaken Instance = new();
+    }
+
+    /// <summary>The try may have run. The next leader knows.</summary>
+    public sealed record Interrupted : BatchAnswer
+    {
+        /// <summary>The only instance.</summary>
+        public static readonly Interrupted Instance = new();
+    }
+}

@@ -1,0 +1,132 @@
+using System.Buffers;
+using System.Runtime.CompilerServices;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Bytes;
+using Toystore.Node.Blocking;
+using Toystore.Node.Cluster;
+using Toystore.Node.Jobs;
+using Toystore.Node.Logs;
+using Toystore.Node.Peers;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Running;
+
+/// <summary>Takes the batches of senders: runs them if this node leads, and otherwise passes them on once. Safe to call from any thread.</summary>
+/// <remarks>Passing on serves a sender that is no voter, and so does not know the leader, and one whose link to the leader is cut.</remarks>
+internal sealed class BatchService(
+    ReplicatedLog log,
+    LeaderRank rank,
+    KeyWaiters waiters,
+    CurrentCluster cluster,
+    IPeers peers,
+    TimerWheel wheel,
+    TimeProvider time
+)
+{
+    private const byte Direct = 0;
+    private const byte PassedOn = 1;
+
+    private static readonly TimeSpan PollMax = TimeSpan.FromSeconds(1); // the next poll finds a new leader
+
+    private readonly ScriptDigests _scripts = new();
+
+    /// <summary>Sends a try of a batch to a node, which may be this one. Without operations it only asks who leads.</summary>
+    /// <param name="via">The leader, or a voter that reaches it.</param>
+    /// <param name="named">The name of the try.</param>
+    /// <param name="jobs">The operations.</param>
+    /// <param name="mayUseDigests">False to send all scripts with their sources.</param>
+    /// <param name="deadline">The time after which no operation may begin.</param>
+    /// <param name="cancellationToken">Ends the wait for another node.</param>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<BatchAnswer> SendAsync(
+        NodeId via,
+        BatchTry named,
+        Job[] jobs,
+        bool mayUseDigests,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        var now = cluster.Now;
+        if (via == now.Self)
+        {
+            return await RunAsync(named, jobs, deadline);
+        }
+
+        var digests = mayUseDigests ? _scripts.Choose(new NodeId(named.Term.Nonce), jobs) : null;
+        var encoded = jobs.Length == 0 ? default : JobCodec.Encode(new JobBatch(jobs, IsToFallback: false) { IsShared = true }, digests);
+        var bytes = new ArrayBufferWriter<byte>(encoded.Length + 96);
+        var to = new ByteWriter(bytes);
+        to.U8(Direct);
+        named.Write(to);
+        to.Bytes(encoded.Span);
+        return BatchAnswer.Of(await peers.CallAsync(via, now.Epoch, new PeerRequest.RunBatch(bytes.WrittenMemory), deadline, cancellationToken));
+    }
+
+    /// <summary>Answers another node.</summary>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<PeerReply> AnswerAsync(ReadOnlyMemory<byte> message, Deadline deadline)
+    {
+        var now = cluster.Now;
+        if (message.Span is [Direct, ..] && log.Leader is { Node: var leader } && leader != now.Self)
+        {
+            var passedOn = new PeerRequest.RunBatch((byte[])[PassedOn, .. message.Span[1..]]);
+            var reply = await peers.CallAsync(leader, now.Epoch, passedOn, deadline, CancellationToken.None);
+            if (reply is PeerReply.Unreachable or PeerReply.Lost)
+            {
+                log.NoteUnreached(leader);
+            }
+
+            return reply is PeerReply.OfLog ? reply : (reply is PeerReply.Unreachable ? NoLeader() : BatchAnswer.Of(reply)).ToReply();
+        }
+
+        var from = new ByteReader(message);
+        _ = from.U8(max: PassedOn);
+        var named = BatchTry.Read(ref from);
+        var jobs =
+            from.HasFailed ? null
+            : from.IsAtEnd ? []
+            : JobCodec.DecodeJobs(from.Rest(), _scripts)?.Jobs;
+        return (jobs is null ? BatchAnswer.NotTaken.Instance : await RunAsync(named, jobs, deadline)).ToReply();
+    }
+
+    private BatchAnswer.NoLeader NoLeader() => new(IsAble: log.IsAble && !rank.LacksQuorum());
+
+    // A leader that cannot commit would only give its senders unknown outcomes.
+    private ValueTask<BatchAnswer> RunAsync(BatchTry named, Job[] jobs, Deadline deadline) =>
+        log.Tenure is not Tenure tenure || rank.LacksQuorum() ? new(NoLeader())
+        : jobs is [{ IsTransaction: false, Commands: [var request], Keys: [var key] }] && NodeCommands.Awaits(request)
+            ? PollAsync(tenure, named, jobs, key, deadline)
+        : tenure.RunAsync(named, jobs, deadline);
+
+    // Holds the reply back while the key has the version that the sender knows. A poll takes nothing, so no element is popped for a client
+    // that has left.
+    private async ValueTask<BatchAnswer> PollAsync(Tenure tenure, BatchTry named, Job[] jobs, Key key, Deadline deadline)
+    {
+        var waiter = waiters.Enter(key);
+        try
+        {
+            var answer = await tenure.RunAsync(named, jobs, deadline);
+            if (answer is not BatchAnswer.Ran { Replies: [Reply.Integer(var version)] } ran || !IsKnown(version))
+            {
+                return answer;
+            }
+
+            var span = TimeSpan.FromTicks(Math.Min(PollMax.Ticks, deadline.Remaining(time).Ticks / 2));
+            await Alarm.EndsBeforeAsync(waiter.Task, Deadline.After(span, time), wheel);
+            await Task.Yield(); // leave the log's loop
+
+            // Any other number says that the key has changed. Reading its version would delay the pop.
+            return waiter.Task.IsCompleted ? ran with { Replies = [Reply.Of(~version)] } : ran;
+        }
+        finally
+        {
+            waiters.Leave(key, waiter);
+        }
+
+        bool IsKnown(long version) => jobs[0].Commands[0].TryInteger(2, out var known) && known == version;
+    }
+}

@@ -1,0 +1,252 @@
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Jobs;
+using Toystore.Node.Logs;
+using Toystore.Node.Rounds;
+using Toystore.Node.Runtime;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Running;
+
+/// <summary>Brings a command, a script or a transaction to its reply: supplies the keys, the queries or the thread that a run has lacked.</summary>
+internal sealed class CommandRunner(
+    ReplicatedLog log,
+    Workspace workspace,
+    Execution execution,
+    LongRuns longRuns,
+    WriteBehind behind,
+    JobQueriesServices queries,
+    long openBytesMax,
+    NodeRandom random,
+    TimeProvider time
+)
+{
+    private const int BriefRecordsMax = 5000;
+    private const int ScoutedMax = 256;
+
+    private Keyspace Keys => workspace.Keys;
+
+    /// <summary>Runs an operation. Returns null if it has to wait.</summary>
+    public Reply? Run(Batch batch, int index, out bool hasChanged)
+    {
+        hasChanged = false;
+        var job = batch.Jobs[index];
+        var attempts = batch.AttemptsOf(index);
+        if (attempts?.Query is { } query && (!query.IsCompleted || query.Result is not null))
+        {
+            return query.IsCompleted ? query.Result : null;
+        }
+
+        // A key that has changed gets its next version only with its effect.
+        if (job is { IsTransaction: false, Keys: [var only] } && Keys.IfOpen(only)?.Changes > 0 && NodeCommands.AsksVersion(job.Commands[0]))
+        {
+            workspace.Flush();
+        }
+
+        var seed = attempts?.Seed ?? random.Next();
+        while (true)
+        {
+            if (!TryOpenKeys(job, attempts, out var failure))
+            {
+                return failure;
+            }
+
+            if (attempts is { IsLong: true })
+            {
+                BeginLong(batch, index, attempts);
+                return null;
+            }
+
+            var before = Keys.Journal.Count;
+            Keys.Until = (batch.Deadline.Timestamp, time);
+            var outcome = execution.Run(Keys, job, seed, attempts?.Queries?.Results, isBrief: true);
+            if (outcome.HasReplied && RecordsOf(Keys, before) < BriefRecordsMax)
+            {
+                var reply = Checked(Keys, before, outcome.Reply);
+                execution.Report(Keys, job);
+                hasChanged = Keys.Journal.Count > before;
+                return reply;
+            }
+
+            Keys.UndoTo(before);
+            attempts = batch.Park(index, seed);
+            if (outcome.Kind == JobOutcomeKind.NeedsKeys && !outcome.Missing.All(key => workspace.TryOpen(key, out _)))
+            {
+                Scout(batch, index, seed);
+            }
+
+            var refusal = Conclude(batch, index, outcome.HasReplied ? JobOutcome.NeedsThread : outcome);
+            if (refusal is not null || attempts.Query is { IsCompleted: false })
+            {
+                return refusal;
+            }
+        }
+    }
+
+    /// <summary>Returns the reply that a run has given its operation. Otherwise notes what it lacked for the next run, and returns null.</summary>
+    public Reply? Conclude(Batch batch, int index, JobOutcome outcome)
+    {
+        var attempts = batch.AttemptsOf(index)!;
+        switch (outcome.Kind)
+        {
+            case JobOutcomeKind.Replied:
+                return outcome.Reply;
+            case JobOutcomeKind.NeedsKeys:
+                attempts.Found.UnionWith(outcome.Missing);
+                return ExcessOf(attempts);
+            case JobOutcomeKind.NeedsThread or JobOutcomeKind.NeedsQuery when !batch.IsAlone:
+                return Reply.SendAlone.Instance;
+            case JobOutcomeKind.NeedsThread:
+                attempts.IsLong = true;
+                return null;
+            default:
+                attempts.Queries ??= new QueryState(outcome.Needed.Results, attempts.Seed);
+                attempts.Query = AskAsync(batch.Jobs[index], outcome.Needed.Query, attempts.Queries);
+                return null;
+        }
+    }
+
+    // Counts the records that changes would write. A short request may create or delete a collection with a million.
+    private static long RecordsOf(Keyspace keys, int firstChange)
+    {
+        long records = keys.Journal.Count - firstChange;
+        for (var index = firstChange; index < keys.Journal.Count; index++)
+        {
+            if (keys.Journal[index] is Change.OfKey(var key, var before) && key.Content.Collection != before.Collection)
+            {
+                records += (key.Content.Collection?.Count ?? 0) + (before.Collection?.Count ?? 0);
+            }
+        }
+
+        return records;
+    }
+
+    // All keys are asked for before any is waited for, so that they come together.
+    private bool TryOpenKeys(Job job, Attempts? attempts, out Reply? failure)
+    {
+        var areOpen = true;
+        failure = null;
+        foreach (var key in job.Keys)
+        {
+            areOpen &= TryOpen(key, ref failure);
+        }
+
+        foreach (var key in attempts?.Found ?? Enumerable.Empty<Key>())
+        {
+            areOpen &= TryOpen(key, ref failure);
+        }
+
+        return areOpen;
+    }
+
+    private bool TryOpen(Key key, ref Reply? failure)
+    {
+        var problem = ElementKeys.Has(key.Span) ? Errors.ReservedKey : null;
+        var isOpen = problem is null && workspace.TryOpen(key, out problem);
+        failure ??= problem;
+        return isOpen;
+    }
+
+    private Reply.Error? ExcessOf(Attempts attempts)
+    {
+        var bytes = attempts.Found.Sum(key => Keys.IfOpen(key)?.Found is { } found ? found.String?.Bytes.Length ?? found.Collection?.Size ?? 0 : 0);
+        return attempts.Found.Count > Keyspace.KeysMax
+                ? SizeErrors.Of($"A command, a transaction or a script may use at most {Keyspace.KeysMax} keys.")
+            : bytes > openBytesMax
+                ? Errors.Of(ErrorCause.TooLarge, $"A transaction or a script may use at most {openBytesMax >> 20} MiB of keys; nothing was done. Split it.")
+            : null;
+    }
+
+    // Returns the reply of a run, or undoes its changes and returns the reason why they cannot stay.
+    private Reply Checked(Keyspace keys, int firstChange, Reply reply)
+    {
+        var refusal = keys.Journal.Count > firstChange && JobCodec.SizeBound(reply) > JobCodec.BytesMax ? JobCodec.TooLarge : null;
+        for (var index = firstChange; behind.MayRefuse && index < keys.Journal.Count; index++)
+        {
+            var change = keys.Journal[index];
+            if (((change as Change.OfKey)?.Key ?? (change as Change.OfElement)?.Key) is { } changed)
+            {
+                refusal ??= behind.RefusalIn(Slot.Of(changed.Key), needsRoom: !change.NeedsNoRoom);
+            }
+        }
+
+        if (refusal is not null)
+        {
+            keys.UndoTo(firstChange);
+        }
+
+        return refusal ?? reply;
+    }
+
+    private void BeginLong(Batch batch, int index, Attempts attempts)
+    {
+        if (!longRuns.IsBusy)
+        {
+            Keys.Until = (batch.Deadline.Timestamp, time);
+            longRuns.Begin(batch, index, [.. batch.Jobs[index].Keys, .. attempts.Found], (keys, reply) => Checked(keys, 0, reply));
+        }
+    }
+
+    // Runs the batch's later operations as if the missing keys did not exist, and undoes them. The scripts of a job queue each use a few
+    // keys without naming them, and would otherwise wait for their loads one after the other.
+    private void Scout(Batch batch, int first, ulong seed)
+    {
+        var later = batch.Jobs.Index().Skip(first).Where(each => batch.IsOpen(each.Index) && !RecordCommands.Has(each.Item));
+        var jobs = later.Take(ScoutedMax).Select(static each => each.Item).ToList();
+        if (jobs.Count == 1)
+        {
+            return;
+        }
+
+        jobs.ForEach(job => TryOpenKeys(job, attempts: null, out _));
+        var before = Keys.Journal.Count;
+        try
+        {
+            Keys.Guessing(() => Reply.Of(jobs.TrueForAll(job => execution.Run(Keys, job, seed, results: null, isBrief: true).HasReplied)));
+        }
+        catch (KeysNeededException needed)
+        {
+            foreach (var key in needed.Keys)
+            {
+                workspace.TryLoad(key, out _);
+            }
+        }
+        catch (QueryNeededException)
+        {
+            // Each operation runs its own queries.
+        }
+        finally
+        {
+            Keys.UndoTo(before);
+            _ = Keys.TakeRefusals();
+        }
+    }
+
+    private async Task<Reply?> AskAsync(Job job, Query query, QueryState state)
+    {
+        try
+        {
+            // These ask the copies, which have to have all that memory has.
+            if (query is Query.MoreKeys or Query.AllKeys or Query.Counts or Query.UpToDate)
+            {
+                workspace.Flush();
+                await behind.FlushAsync();
+            }
+
+            await Task.Yield();
+            return await new JobQueries(queries, job, Deadline.After(queries.Limits.Timeout, time), state).RunAsync(query);
+        }
+        finally
+        {
+            _ = WakeAsync();
+        }
+    }
+
+    // The loop must find the task completed.
+    private async Unawaited WakeAsync()
+    {
+        await Task.Yield();
+        log.Wake();
+    }
+}

@@ -1,0 +1,172 @@
+using System.Buffers;
+using Toystore.Calls;
+using Toystore.Core.Bytes;
+using Toystore.Core.Logs;
+using Toystore.Core.Placement;
+using Toystore.Node.Jobs;
+using Toystore.Node.Logs;
+
+namespace Toystore.Node.Running;
+
+/// <summary>The kinds of item in an entry.</summary>
+internal enum EntryItem : byte
+{
+    /// <summary>A key and a container.</summary>
+    Effect = 1,
+
+    /// <summary>The same, with <see cref="Running.Effect.IsNewElement"/>.</summary>
+    NewElement = 2,
+
+    /// <summary>A slot, the number of its records, and the index of their first effect.</summary>
+    Seal = 3,
+
+    /// <summary>A sender, the number of its batch, <see cref="BatchReceipt.End"/>, and some replies.</summary>
+    Receipt = 4,
+
+    /// <summary>A <see cref="RecordPart"/> that outlives a cut.</summary>
+    Remaining = 5,
+
+    /// <summary>The last number of each slot, and <see cref="Receipts.Horizon"/>.</summary>
+    Checkpoint = 6,
+}
+
+/// <summary>
+/// Writes the next entry, and keeps the <see cref="Backlog"/> in step with it. All that the leader does in one turn of the log's loop is one
+/// entry, which is committed whole or not at all.
+/// </summary>
+internal sealed class EntryWriter(ReplicatedLog log, Backlog backlog)
+{
+    private const int KeptBytesMax = 4 << 20;
+    private const int NumberBits = 40;
+
+    private readonly Queue<(LogMark Mark, List<Action> Actions)> _unconfirmed = [];
+    private ArrayBufferWriter<byte> _entry = new();
+    private List<Action>? _actions;
+    private long _appendedBytes;
+
+    /// <summary>The index at which the entry will begin.</summary>
+    public long Index => log.NextIndex;
+
+    /// <summary>The index before which all entries of this term are known to be committed; 0 until one is.</summary>
+    public long CommittedBefore { get; private set; }
+
+    /// <summary>The length of all entries of this term so far, in bytes.</summary>
+    public long Bytes => _appendedBytes + _entry.WrittenCount;
+
+    /// <summary>Seals what earlier leaders have left dirty, so that the copies can answer for every key.</summary>
+    /// <param name="unbrokenSince">See <see cref="Electorate.UnbrokenSince"/>.</param>
+    public void BeginTerm(ulong unbrokenSince)
+    {
+        // After a break, owners may have stored records that this log lacks. Their positions must not count, so the numbers leap.
+        var first = (long)unbrokenSince << NumberBits;
+        var earlier = backlog.Sealed.FindAll(each => each.Part.Number < first);
+        backlog.Sealed.RemoveAll(each => each.Part.Number < first);
+        foreach (var slot in backlog.Numbers.Below(SlotNumbers.Of(_ => first)).Slots())
+        {
+            backlog.Numbers[slot] = first;
+        }
+
+        foreach (var (part, _, _) in earlier)
+        {
+            RecordPart.ReadRecords(part.Bytes)!.ForEach(record => Add(part.Slot, new Effect(record.Key, record.Container)));
+        }
+
+        backlog.Dirty.ToList().ForEach(dirty => Seal(dirty.Slot));
+    }
+
+    /// <summary>Adds an effect.</summary>
+    public void Add(Slot slot, in Effect effect)
+    {
+        backlog.Add(slot, effect, Index);
+        RecordPart.WriteRecord(Begin(effect.IsNewElement ? EntryItem.NewElement : EntryItem.Effect), effect.Key, effect.Container);
+    }
+
+    /// <summary>Seals a slot, if it is dirty.</summary>
+    public void Seal(Slot slot)
+    {
+        if (backlog.IfDirty(slot) is { } dirty)
+        {
+            var number = backlog.Numbers[slot] + 1;
+            var to = Begin(EntryItem.Seal);
+            to.U16(slot.Index);
+            to.Long(number);
+            to.Long(dirty.FirstIndex);
+            backlog.Seal(dirty, number);
+        }
+    }
+
+    /// <summary>Adds replies of a batch.</summary>
+    public void Add(BatchReceipt receipt, ReadOnlyMemory<byte> replies)
+    {
+        var to = Begin(EntryItem.Receipt);
+        to.U64(receipt.Sender);
+        to.Long(receipt.Number);
+        to.Long(receipt.End);
+        to.Counted(replies.Span);
+    }
+
+    /// <summary>Adds all that the earlier entries are still needed for, so that they can be cut.</summary>
+    public void AddCheckpoint(Receipts receipts, IEnumerable<RecordPart> remaining)
+    {
+        var to = Begin(EntryItem.Checkpoint);
+        backlog.Numbers.Write(to);
+        to.Long(receipts.Horizon);
+        foreach (var receipt in receipts.All)
+        {
+            receipt.Logged.ForEach(replies => Add(receipt, replies));
+        }
+
+        foreach (var part in remaining)
+        {
+            part.Write(Begin(EntryItem.Remaining));
+        }
+    }
+
+    /// <summary>
+    /// Runs an action once this entry and all before it are committed, and a majority has since confirmed that this node leads. It never
+    /// runs if the term ends first.
+    /// </summary>
+    public void WhenConfirmed(Action action) => (_actions ??= []).Add(action);
+
+    /// <summary>Appends the entry, unless it is empty.</summary>
+    public void Finish()
+    {
+        if (_entry.WrittenCount == 0 && _actions is null)
+        {
+            return;
+        }
+
+        var mark = _entry.WrittenCount > 0 ? log.Append(_entry.WrittenMemory) : log.Confirm();
+        _unconfirmed.Enqueue((mark, _actions ?? []));
+        _actions = null;
+        _appendedBytes += _entry.WrittenCount;
+        _entry.ResetWrittenCount();
+        if (_entry.Capacity > KeptBytesMax)
+        {
+            _entry = new ArrayBufferWriter<byte>();
+        }
+
+        if (log.HasReached(mark))
+        {
+            log.Wake(); // a sole voter confirms a read at once
+        }
+    }
+
+    /// <summary>Runs the actions whose entries are confirmed.</summary>
+    public void RunConfirmed()
+    {
+        while (_unconfirmed.TryPeek(out var first) && log.HasReached(first.Mark))
+        {
+            _unconfirmed.Dequeue();
+            CommittedBefore = first.Mark.Index + 1;
+            first.Actions.ForEach(static action => action());
+        }
+    }
+
+    private ByteWriter Begin(EntryItem item)
+    {
+        var to = new ByteWriter(_entry);
+        to.U8((byte)item);
+        return to;
+    }
+}

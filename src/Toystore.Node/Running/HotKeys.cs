@@ -1,0 +1,185 @@
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
+using Toystore.Node.Collections;
+using Toystore.Node.Copies;
+
+namespace Toystore.Node.Running;
+
+/// <summary>The keys in the leader's memory: those that are in use, and those whose last effects no copy has yet.</summary>
+/// <remarks>
+/// So a key that is not here has no effect beyond its slot's <em>needed</em> number, and any one owner at that position can answer for it.
+/// </remarks>
+internal sealed class HotKeys(
+    Backlog backlog,
+    EntryWriter entries,
+    WriteBehind behind,
+    CollectionCache collections,
+    CurrentCluster cluster,
+    long bytesMax,
+    TimeProvider time
+)
+{
+    private const int EvictionsAtOnce = 4096;
+
+    private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RestWithoutCopy = TimeSpan.FromSeconds(5); // loading it again takes a round trip
+    private static readonly TimeSpan RestWhenFull = TimeSpan.FromMilliseconds(50);
+
+    private readonly Dictionary<Key, HotKey> _keys = [];
+    private readonly Queue<HotKey> _byAge = [];
+    private readonly SlotNumbers _needed = SlotNumbers.Of(backlog.NumberWithEffects);
+    private long _bytes;
+    private int _unvisited; // the keys that the present sweep has yet to look at
+
+    /// <summary>The number of keys.</summary>
+    public int Count => _keys.Count;
+
+    /// <summary>The timestamp of the present turn.</summary>
+    public long Timestamp { get; set; }
+
+    /// <summary>Returns a key; null if it is not in memory.</summary>
+    public HotKey? Find(Key key) => _keys.GetValueOrDefault(key);
+
+    /// <summary>Returns a key, loaded or not, and notes that it is in use.</summary>
+    public HotKey Use(Key key)
+    {
+        if (!_keys.TryGetValue(key, out var hot))
+        {
+            hot = new HotKey(key);
+            _keys.Add(hot.Key, hot);
+            _byAge.Enqueue(hot);
+            _bytes += hot.Bytes;
+        }
+
+        hot.UsedAt = Timestamp;
+        return hot;
+    }
+
+    /// <summary>Returns the position that an owner needs to answer for a key that is not in memory.</summary>
+    public long NeededIn(Slot slot) => _needed[slot];
+
+    /// <summary>Returns the position that an owner needs to answer for a key's elements, and has the log bring them there.</summary>
+    public long NeededForElementsOf(HotKey hot)
+    {
+        if (hot.Number > backlog.Numbers[hot.Slot])
+        {
+            entries.Seal(hot.Slot);
+        }
+
+        return Math.Max(_needed[hot.Slot], hot.Number);
+    }
+
+    /// <summary>Merges an owner's copy into a key, and logs any version that has come from outside the log.</summary>
+    public void TakeLoaded(HotKey hot, Container copy)
+    {
+        hot.HasRecord = true;
+        SetRecord(hot, hot.Record.Merge(copy));
+
+        // One load would otherwise show the version, and the next one, from another owner, would not.
+        if (OutsideVersions.AreIn(copy))
+        {
+            Log(hot, new Effect(hot.Key, hot.Record));
+        }
+    }
+
+    /// <summary>Logs the effect of a write on a key's own record. <paramref name="packed"/>: see <see cref="HotKey.Take"/>.</summary>
+    public void Write(HotKey hot, Container record, Collection? packed = null)
+    {
+        SetRecord(hot, record, packed);
+        Log(hot, new Effect(hot.Key, record));
+    }
+
+    /// <summary>Logs an effect on a key or on one of its elements.</summary>
+    public void Log(HotKey hot, in Effect effect)
+    {
+        entries.Add(hot.Slot, effect);
+        hot.Number = backlog.Numbers[hot.Slot] + 1;
+    }
+
+    /// <summary>Logs a container from outside the log. It needs no owner, so it works while they are out of reach.</summary>
+    public void Merge(Key record, Container container)
+    {
+        if (!ElementKeys.Has(record.Span))
+        {
+            var hot = Use(record);
+            Write(hot, hot.Record.Merge(container));
+            return;
+        }
+
+        // Memory keeps no tombstones of elements, so merging there could bring a removed one back. The element is loaded again instead.
+        var owner = Use(ElementKeys.TryGetCollection(record, out var collection) ? collection : record);
+        var copy = Key.From(record.Span.ToArray());
+        Log(owner, new Effect(copy, container));
+        if ((owner.Elements ?? collections.Find(owner.Key))?.NoteArrival(copy) == false && owner.State != HotKeyState.Loading)
+        {
+            SetElements(owner, null);
+        }
+    }
+
+    /// <summary>Replaces the collection of a key.</summary>
+    public void SetElements(HotKey hot, CachedCollection? elements)
+    {
+        hot.Elements = elements;
+        if (elements is null)
+        {
+            collections.Remove(hot.Key);
+        }
+        else
+        {
+            collections.NoteUse(elements);
+        }
+    }
+
+    /// <summary>Begins to look at each key once more.</summary>
+    public void BeginSweep()
+    {
+        if (_unvisited == 0)
+        {
+            _unvisited = _byAge.Count;
+        }
+    }
+
+    /// <summary>Evicts some of the keys that have rested. Returns true if the sweep has more to look at.</summary>
+    public bool Sweep()
+    {
+        var now = cluster.Now.Whole;
+        for (var left = EvictionsAtOnce; left > 0 && _unvisited > 0; left--)
+        {
+            _unvisited--;
+            var hot = _byAge.Dequeue();
+            var rest =
+                _bytes > bytesMax ? RestWhenFull
+                : now.Owns(hot.Slot) ? Rest
+                : RestWithoutCopy;
+            var isBusy = hot.State is HotKeyState.Loading or HotKeyState.Lent || time.GetElapsedTime(hot.UsedAt, Timestamp) < rest;
+            if (isBusy || hot.Number > behind.Delivered[hot.Slot])
+            {
+                _byAge.Enqueue(hot);
+            }
+            else
+            {
+                Evict(hot);
+            }
+        }
+
+        return _unvisited > 0;
+    }
+
+    private void SetRecord(HotKey hot, Container record, Collection? packed = null)
+    {
+        _bytes -= hot.Bytes;
+        hot.Take(record, packed);
+        _bytes += hot.Bytes;
+    }
+
+    // The key's collection stays in the cache of collections, which has its own limit.
+    private void Evict(HotKey hot)
+    {
+        _keys.Remove(hot.Key);
+        _bytes -= hot.Bytes;
+        _needed[hot.Slot] = Math.Max(_needed[hot.Slot], hot.Number);
+    }
+}

@@ -1,0 +1,181 @@
+using System.Runtime.InteropServices;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
+using Toystore.Node.Collections;
+using Toystore.Node.Copies;
+using Toystore.Node.Logs;
+using Toystore.Node.Requests;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Running;
+
+/// <summary>Brings keys from the copies into the leader's memory. The loads of one turn share a message to each owner.</summary>
+internal sealed class KeyLoader(
+    ReplicatedLog log,
+    HotKeys keys,
+    CollectionCache collections,
+    OwnerCalls owners,
+    Stamp stamp,
+    DotMint mint,
+    CurrentCluster cluster
+)
+{
+    private readonly Dictionary<ulong, List<HotKey>> _wanted = []; // by their owners
+    private readonly List<HotKey> _failed = [];
+
+    /// <summary>True if an operation can use a key now. Otherwise begins to load it, unless it is under way or has just failed.</summary>
+    public bool TryLoad(HotKey hot, UnixTime now) => TryLoadRecord(hot) && (hot.IsLoadedAt(now) || TryLoadElements(hot, now));
+
+    /// <summary>Does the same for the key's own record, without the elements of its collection.</summary>
+    public bool TryLoadRecord(HotKey hot)
+    {
+        if (hot.State != HotKeyState.Idle)
+        {
+            return false;
+        }
+
+        if (!hot.HasRecord && owners.PeekOwn(hot.Slot, hot.Key, keys.NeededIn(hot.Slot)) is { } own)
+        {
+            keys.TakeLoaded(hot, own);
+        }
+
+        if (!hot.HasRecord)
+        {
+            hot.State = HotKeyState.Loading;
+            var lane = WorkWindow.LaneOf(cluster.Now, hot.Slot);
+            (CollectionsMarshal.GetValueRefOrAddDefault(_wanted, lane, out _) ??= []).Add(hot);
+        }
+
+        return hot.HasRecord;
+    }
+
+    /// <summary>Sends the loads of this turn, and lets the next operations try again the keys that have failed.</summary>
+    public void EndTurn()
+    {
+        foreach (var hot in _failed)
+        {
+            hot.State = HotKeyState.Idle;
+            hot.Failure = null;
+        }
+
+        _failed.Clear();
+        foreach (var group in _wanted.Values)
+        {
+            _ = LoadRecordsAsync(group);
+        }
+
+        _wanted.Clear();
+    }
+
+    private async Unawaited LoadRecordsAsync(List<HotKey> group)
+    {
+        var asked = stamp.Value;
+        var (copies, failure) = await owners.ReadAsync(group.ConvertAll(hot => new WantedRecord(hot.Key, keys.NeededIn(hot.Slot))));
+        await log.Turn;
+        foreach (var (hot, copy) in group.Zip(copies))
+        {
+            hot.State = HotKeyState.Idle;
+            if (copy is null)
+            {
+                Fail(hot, failure!);
+            }
+            else if (asked == stamp.Value || !OutsideVersions.AreIn(copy))
+            {
+                keys.TakeLoaded(hot, copy);
+            }
+        }
+    }
+
+    private bool TryLoadElements(HotKey hot, UnixTime now)
+    {
+        var head = hot.HeadAt(now)!;
+        hot.Elements ??= collections.Find(hot.Key);
+        if (hot.IsLoadedAt(now))
+        {
+            collections.NoteUse(hot.Elements!);
+            return true;
+        }
+
+        if (hot.Elements is not { IsLoaded: true } elements || !elements.Suits(head))
+        {
+            elements = new CachedCollection(hot.Key, head.RecordGenerations, new Collection(head.Type), since: 0);
+            collections.Add(elements);
+            hot.Elements = elements;
+        }
+
+        hot.State = HotKeyState.Loading;
+        _ = LoadElementsAsync(hot, elements, head, keys.NeededForElementsOf(hot));
+        return false;
+    }
+
+    // Nothing else touches the collection while its key is loading, so the pages are taken on whichever thread brings them.
+    private async Unawaited LoadElementsAsync(HotKey hot, CachedCollection elements, CollectionHead head, long needed)
+    {
+        var asked = stamp.Value;
+        var outside = new List<Effect>();
+        var arrivals = elements.TakeArrivals();
+        elements.HidePacked();
+        var failure = elements.IsLoaded
+            ? await ReadArrivalsAsync(arrivals, needed, Take)
+            : await owners.ReadElementsAsync(new WantedRecord(hot.Key, needed), Take);
+        await log.Turn;
+        hot.State = HotKeyState.Idle;
+        if (failure is not null)
+        {
+            keys.SetElements(hot, null);
+            Fail(hot, failure);
+            return;
+        }
+
+        foreach (var effect in outside)
+        {
+            if (asked == stamp.Value)
+            {
+                keys.Log(hot, effect);
+            }
+            else
+            {
+                elements.NoteArrival(effect.Key);
+            }
+        }
+
+        // A fallback's head and its elements reach the log one by one. The last pop must not remove a head whose elements are to come.
+        if (head.ConfirmedDigest != elements.Digest)
+        {
+            elements.AwaitsUntil = mint.Reading;
+        }
+
+        elements.IsLoaded = true;
+        elements.CompleteAtHeadDigest = 0;
+        keys.SetElements(hot, elements);
+
+        void Take(Key record, Container copy)
+        {
+            elements.Take(record, copy);
+            if (OutsideVersions.AreIn(copy))
+            {
+                outside.Add(new Effect(record, copy));
+            }
+        }
+    }
+
+    private async Task<Reply?> ReadArrivalsAsync(List<Key> records, long needed, Action<Key, Container> take)
+    {
+        var (copies, failure) = await owners.ReadAsync(records.ConvertAll(record => new WantedRecord(record, needed)));
+        foreach (var (record, copy) in failure is null ? records.Zip(copies) : [])
+        {
+            take(record, copy!);
+        }
+
+        return failure;
+    }
+
+    private void Fail(HotKey hot, Reply failure)
+    {
+        hot.State = HotKeyState.Failed;
+        hot.Failure = failure;
+        _failed.Add(hot);
+    }
+}

@@ -1,0 +1,108 @@
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Node.Jobs;
+using Toystore.Node.Logs;
+using Toystore.Node.Rounds;
+
+namespace Toystore.Node.Running;
+
+/// <summary>
+/// Runs an operation that takes too long for the log's loop on another thread, one at a time. It borrows its keys, so only the operations
+/// that need one of those wait for it.
+/// </summary>
+internal sealed class LongRuns(
+    ReplicatedLog log,
+    Keyspace keys,
+    Workspace workspace,
+    Execution execution,
+    EffectPlanner planner,
+    Func<Action, Task> runAside
+)
+{
+    private readonly List<HotKey> _borrowed = [];
+    private (Batch Batch, int Index, Task Running)? _run;
+    private JobOutcome _outcome;
+    private PlannedEffects? _effects;
+
+    /// <summary>True while an operation is under way, or its result has not been taken.</summary>
+    public bool IsBusy => _run is not null;
+
+    /// <summary>True if an operation of a batch is under way.</summary>
+    public bool IsRunning(Batch batch) => _run?.Batch == batch;
+
+    /// <summary>Begins an operation whose keys are open in the workspace.</summary>
+    /// <param name="batch">Its batch.</param>
+    /// <param name="index">Its place in the batch.</param>
+    /// <param name="needed">Its keys.</param>
+    /// <param name="check">Returns the reply to give for the one that it has, after undoing its changes if they differ.</param>
+    public void Begin(Batch batch, int index, IEnumerable<Key> needed, Func<Keyspace, Reply, Reply> check)
+    {
+        workspace.Flush();
+        keys.SpansSlots = true;
+        keys.Now = workspace.Keys.Now;
+        keys.Until = workspace.Keys.Until;
+        keys.NotesEvents = workspace.Keys.NotesEvents;
+        foreach (var key in needed)
+        {
+            if (workspace.TryLoad(key, out _) is { } hot)
+            {
+                keys.Open(hot.Open(workspace.Now));
+                hot.State = HotKeyState.Lent;
+                _borrowed.Add(hot);
+            }
+        }
+
+        _run = (batch, index, RunAsync(batch.Jobs[index], batch.AttemptsOf(index)!, check));
+    }
+
+    /// <summary>Logs the effects of an operation that has ended, and gives its keys back. Returns null if none has ended.</summary>
+    public (Batch Batch, int Index, JobOutcome Outcome, bool HasChanged)? TakeResult()
+    {
+        if (_run is not (var batch, var index, { IsCompleted: true } running))
+        {
+            return null;
+        }
+
+        running.GetAwaiter().GetResult();
+        _run = null;
+        _borrowed.ForEach(static hot => hot.State = HotKeyState.Idle);
+        _borrowed.Clear();
+        var effects = _effects;
+        _effects = null;
+        if (effects is not null)
+        {
+            workspace.Log(keys, effects);
+        }
+
+        keys.End();
+        keys.Clear();
+        return (batch, index, _outcome, effects is not null);
+    }
+
+    private async Task RunAsync(Job job, Attempts attempts, Func<Keyspace, Reply, Reply> check)
+    {
+        try
+        {
+            await runAside(() => Run(job, attempts, check));
+        }
+        finally
+        {
+            log.Wake();
+        }
+    }
+
+    private void Run(Job job, Attempts attempts, Func<Keyspace, Reply, Reply> check)
+    {
+        do
+        {
+            _outcome = execution.Run(keys, job, attempts.Seed, attempts.Queries?.Results, isBrief: false);
+        } while (_outcome.Kind == JobOutcomeKind.Runnable);
+
+        if (_outcome.HasReplied)
+        {
+            _outcome = JobOutcome.Replied(check(keys, _outcome.Reply));
+            execution.Report(keys, job);
+            _effects = keys.Journal.Count > 0 ? planner.Plan(keys) : null;
+        }
+    }
+}

@@ -1,0 +1,172 @@
+using System.Runtime.InteropServices;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
+using Toystore.Node.Collections;
+using Toystore.Node.Copies;
+using Toystore.Node.Runtime;
+using Toystore.Storage;
+
+namespace Toystore.Node.Running;
+
+/// <summary>This node's copies as the log's leader uses them. Safe to call from any thread.</summary>
+/// <remarks>Only committed records come here, so it does not matter whether their sender still leads.</remarks>
+internal sealed class Owner(
+    CurrentCluster cluster,
+    IStore store,
+    Replica replica,
+    Positions positions,
+    OutsideVersions outside,
+    LocalElements elements,
+    NodeRandom random
+)
+{
+    private const int RecordsAtOnce = 512;
+    private const int AnswerBytesMax = 4 << 20;
+
+    private readonly ulong _process = random.Next();
+    private readonly TurnOrder _stores = new();
+    private readonly Dictionary<Slot, (long Number, int Parts, int Losses)> _begun = []; // records of several parts; only in a turn of _stores
+
+    /// <summary>Answers a request.</summary>
+    public async ValueTask<OwnerAnswer> AnswerAsync(OwnerRequest request)
+    {
+        try
+        {
+            return request switch
+            {
+                OwnerRequest.Store records => await StoreAsync(records),
+                OwnerRequest.Report(var epoch) => await ReportAsync(epoch),
+                OwnerRequest.Read(var records) => await ReadAsync(records),
+                OwnerRequest.ReadElements(var collection, var from) => await ReadElementsAsync(collection, from),
+                _ => throw new InvalidOperationException($"unknown request {request}"),
+            };
+        }
+        catch (Exception problem) when (problem is StoreException or ObjectDisposedException)
+        {
+            return OwnerAnswer.Unable.Instance;
+        }
+    }
+
+    /// <summary>Returns the copy of a key if it is at a position, and needs no read of the disk; otherwise null.</summary>
+    public Container? Peek(Slot slot, Key key, long needed)
+    {
+        var losses = positions.Losses;
+        var copy = IsAt(slot, needed) ? replica.PeekKnown(new StoreKey(StoreArea.Data, slot, key)) : null;
+        return losses == positions.Losses && cluster.Now.Whole.Owns(slot) ? copy : null;
+    }
+
+    private bool IsAt(Slot slot, long needed) => positions[slot] >= needed && cluster.Now.Whole.Owns(slot) && replica.Known!.Knows(slot);
+
+    private async Task<OwnerAnswer> StoreAsync(OwnerRequest.Store request)
+    {
+        using var turn = _stores.Take();
+        await turn.Begun;
+        var losses = positions.Losses;
+        var now = cluster.Now.Whole;
+        var parts = request.Parts.Where(part => now.Owns(part.Slot) && !(request.IsRepeated && part.Number <= positions[part.Slot])).ToList();
+        var isDone = await MergeAsync(parts, now);
+        if (isDone)
+        {
+            parts.ForEach(part => NoteStored(part, losses));
+        }
+
+        if (request.Cuts is { } cuts)
+        {
+            positions.NoteCuts(cuts);
+        }
+
+        return new OwnerAnswer.Stored(isDone, store.Writable == StoreWrite.Full, _process + (ulong)losses);
+    }
+
+    private async Task<bool> MergeAsync(List<RecordPart> parts, ClusterSnapshot now)
+    {
+        var records = new Dictionary<Key, Container>(parts.Sum(static part => part.Count));
+        foreach (var part in parts)
+        {
+            foreach (var (key, container) in RecordPart.ReadRecords(part.Bytes) ?? throw new StoreException("The records are malformed."))
+            {
+                ref var sum = ref CollectionsMarshal.GetValueRefOrAddDefault(records, key, out _);
+                sum = sum?.Merge(container) ?? container;
+            }
+        }
+
+        var writes = new List<Task<StoreWrite>>();
+        foreach (var some in records.Chunk(RecordsAtOnce))
+        {
+            var places = Array.ConvertAll(some, static record => StoreKey.Data(record.Key));
+            var arrived = new Arrived[some.Length];
+            for (var index = 0; index < some.Length; index++)
+            {
+                var arrival = new Arrival(IsForeign: false, Newest: default, Stamp: 0) { Since = cluster.SinceUnder(now, places[index].Slot) };
+                arrived[index] = new Arrived(some[index].Value, arrival) { UsesReserve = true };
+            }
+
+            writes.Add((await replica.MergeTogetherAsync(places, arrived, Durability.Fsync)).FinishAsync());
+            await Task.Yield(); // this thread serves sockets too
+        }
+
+        foreach (var (key, container) in records)
+        {
+            outside.NoteLogged(key, container);
+        }
+
+        return Array.TrueForAll(await Task.WhenAll(writes), static outcome => outcome == StoreWrite.Done);
+    }
+
+    private void NoteStored(RecordPart part, int losses)
+    {
+        if (part.Offset > 0 && _begun.GetValueOrDefault(part.Slot) != (part.Number, part.Offset, losses))
+        {
+            return; // an earlier part is missing
+        }
+
+        if (part.IsLast)
+        {
+            _begun.Remove(part.Slot);
+            positions.NoteStored(part.Slot, part.Number, losses);
+        }
+        else
+        {
+            _begun[part.Slot] = (part.Number, part.Offset + 1, losses);
+        }
+    }
+
+    // A slot's future owners copy from this disk once it follows their topology. So records that are reported under an earlier one get there.
+    private async Task<OwnerAnswer> ReportAsync(Epoch epoch) =>
+        await positions.SaveAsync() is { } saved && cluster.Now.Epoch == epoch ? new OwnerAnswer.Reported(saved) : OwnerAnswer.Unable.Instance;
+
+    private async ValueTask<OwnerAnswer> ReadAsync(IReadOnlyList<WantedRecord> records)
+    {
+        var losses = positions.Losses;
+        var copies = new List<Container?>(records.Count);
+        var bytes = 0L;
+        foreach (var (key, needed) in records.TakeWhile(_ => bytes < AnswerBytesMax))
+        {
+            var slot = Slot.Of(key);
+            var held = IsAt(slot, needed) ? await replica.ReadAsync(key, CancellationToken.None) : default(HeldContainer?);
+            var copy = held is { Unknowing: false, Trouble: not RecordTrouble.Unreadable } known && IsAt(slot, needed) ? known.Container : null;
+            bytes += copy is null ? 0 : ContainerCodec.SizeOf(copy);
+            copies.Add(copy);
+        }
+
+        return losses == positions.Losses ? new OwnerAnswer.Copies(copies) : OwnerAnswer.Unable.Instance;
+    }
+
+    private async ValueTask<OwnerAnswer> ReadElementsAsync(WantedRecord collection, ReadOnlyMemory<byte> from)
+    {
+        var losses = positions.Losses;
+        var slot = Slot.Of(collection.Key);
+        if (!IsAt(slot, collection.Needed))
+        {
+            return OwnerAnswer.Unable.Instance;
+        }
+
+        var (records, next) = await elements.LoadPageAsync(collection.Key, from);
+        var isWhole = losses == positions.Losses && IsAt(slot, collection.Needed) && !records.Exists(static held => held.Unknowing);
+        return isWhole
+            ? new OwnerAnswer.Elements(records.ConvertAll(static held => (held.Key, held.Container)), next)
+            : OwnerAnswer.Unable.Instance;
+    }
+}

@@ -1,0 +1,167 @@
+using System.Collections.Concurrent;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
+using Toystore.Node.Peers;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Running;
+
+/// <summary>The leader's calls to the owners, of which it may be one. Safe to call from any thread.</summary>
+internal sealed class OwnerCalls(
+    CurrentCluster cluster,
+    IPeers peers,
+    Reach reach,
+    Owner own,
+    NodeLimits limits,
+    TimerWheel wheel,
+    TimeProvider time
+)
+{
+    /// <summary>The reply to an operation whose key no owner within reach can answer for. Its sender may merge it.</summary>
+    public static readonly Reply OutOfReach = Errors.Of(
+        ErrorCause.Unavailable,
+        "No owner with the latest copy of the key can be reached; nothing was done. Try again when more nodes are up."
+    );
+
+    private static readonly Reply TooSlow = Errors.Of(ErrorCause.Busy, "The owners of the key are slow, or catching up; nothing was done.");
+
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(50);
+
+    private readonly ConcurrentDictionary<NodeId, Deadline> _slowUntil = new(); // owners that are asked last
+
+    /// <inheritdoc cref="Owner.Peek"/>
+    public Container? PeekOwn(Slot slot, Key key, long needed) => own.Peek(slot, key, needed);
+
+    /// <summary>Asks one owner. Returns null if it has not answered in time.</summary>
+    public async Task<OwnerAnswer?> AskAsync(NodeId owner, OwnerRequest request, Deadline deadline)
+    {
+        var now = cluster.Now;
+        if (owner == now.Self)
+        {
+            await Task.Yield(); // leave the log's loop
+            var answering = own.AnswerAsync(request).AsTask();
+            return answering.IsCompleted || await Alarm.EndsBeforeAsync(answering, deadline, wheel) ? await answering : null;
+        }
+
+        var reply = await peers.CallAsync(owner, now.Epoch, new PeerRequest.ToOwner(request.Encode()), deadline, CancellationToken.None);
+        return reply is PeerReply.OfLog(var bytes) ? OwnerAnswer.Decode(bytes) : null;
+    }
+
+    /// <summary>Reads records that have the same owners. Returns null for each that no owner answers for, and then the error.</summary>
+    public async Task<(Container?[] Copies, Reply? Failure)> ReadAsync(List<WantedRecord> records)
+    {
+        var copies = new Container?[records.Count];
+        var open = Enumerable.Range(0, records.Count).ToList();
+        var failure = await AskInTurnAsync(
+            Slot.Of(records[0].Key),
+            () => new OwnerRequest.Read(open.ConvertAll(index => records[index])),
+            answer =>
+            {
+                foreach (var (index, copy) in open.Zip((answer as OwnerAnswer.Copies)?.Each ?? []))
+                {
+                    copies[index] = copy;
+                }
+
+                var answered = open.RemoveAll(index => copies[index] is not null);
+                return open.Count == 0 ? LoadStep.Done
+                    : answered > 0 ? LoadStep.Further
+                    : LoadStep.Unanswered;
+            }
+        );
+        return (copies, failure);
+    }
+
+    /// <summary>Reads all element records of a collection. Returns the error if that fails; otherwise null.</summary>
+    public Task<Reply?> ReadElementsAsync(WantedRecord collection, Action<Key, Container> take)
+    {
+        var from = ReadOnlyMemory<byte>.Empty;
+        return AskInTurnAsync(
+            Slot.Of(collection.Key),
+            () => new OwnerRequest.ReadElements(collection, from),
+            answer =>
+            {
+                if (answer is not OwnerAnswer.Elements(var records, var next))
+                {
+                    return LoadStep.Unanswered;
+                }
+
+                foreach (var (key, container) in records)
+                {
+                    take(key, container);
+                }
+
+                from = next;
+                return next.IsEmpty ? LoadStep.Done : LoadStep.Further;
+            }
+        );
+    }
+
+    // Asks the owners of a slot one after the other, and again after a pause, for as long as the load gets further.
+    private async Task<Reply?> AskInTurnAsync(Slot slot, Func<OwnerRequest> next, Func<OwnerAnswer, LoadStep> take)
+    {
+        var began = time.GetTimestamp();
+        var patience = limits.Timeout / 4;
+        for (var pause = FirstPause; ; pause = pause * 2 < PauseMax ? pause * 2 : PauseMax)
+        {
+            var now = cluster.Now.Whole;
+            var all = now.Ring.AllOwners(slot).ToArray();
+            var inReach = all.Where(owner => !reach.IsOutOfReach(now, owner)).OrderBy(owner => RankOf(now, owner)).ToList();
+            var haveAllAnswered = true;
+            foreach (var owner in inReach)
+            {
+                var step = LoadStep.Further;
+                while (step == LoadStep.Further)
+                {
+                    var answer = await AskAsync(owner, next(), Deadline.After(patience, time));
+                    step = answer is null ? LoadStep.Unanswered : take(answer);
+                    began = step == LoadStep.Further ? time.GetTimestamp() : began;
+                    if (answer is null)
+                    {
+                        haveAllAnswered = false;
+                        _slowUntil[owner] = Deadline.After(limits.Timeout, time);
+                    }
+                }
+
+                if (step == LoadStep.Done)
+                {
+                    return null;
+                }
+            }
+
+            // An owner in reach may only lack records that are on their way. After a moment it must be catching up from the others.
+            var waited = time.GetElapsedTime(began);
+            if (inReach.Count == 0 || (inReach.Count < all.Length && haveAllAnswered && waited > limits.Timeout / 4))
+            {
+                return OutOfReach;
+            }
+
+            if (waited > limits.Timeout)
+            {
+                return TooSlow;
+            }
+
+            patience = haveAllAnswered ? patience : 2 * limits.Timeout; // the record may be large
+            await Task.Delay(pause, time);
+        }
+    }
+
+    private (bool IsSlow, bool IsFar, bool IsOther) RankOf(ClusterSnapshot now, NodeId owner) =>
+        (
+            !reach.IsUp(now, owner, Up.Likely) || (_slowUntil.TryGetValue(owner, out var until) && !until.HasPassed(time)),
+            !now.IsNear(owner),
+            owner != now.Self
+        );
+
+    private enum LoadStep
+    {
+        Unanswered,
+        Further,
+        Done,
+    }
+}

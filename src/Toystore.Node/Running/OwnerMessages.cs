@@ -1,0 +1,212 @@
+using System.Buffers;
+using Toystore.Calls;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Agreement;
+using Toystore.Core.Bytes;
+using Toystore.Core.Logs;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+using Toystore.Node.Copies;
+
+namespace Toystore.Node.Running;
+
+/// <summary>A record to load, and the position that an owner needs to answer for it.</summary>
+internal readonly record struct WantedRecord(Key Key, long Needed);
+
+/// <summary>A request of the log's leader to an owner.</summary>
+internal abstract record OwnerRequest
+{
+    private OwnerRequest() { }
+
+    private enum Kind : byte
+    {
+        Store,
+        Report,
+        Read,
+        ReadElements,
+    }
+
+    /// <summary>Decodes a request; null if the bytes are malformed.</summary>
+    public static OwnerRequest? Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var from = new ByteReader(bytes);
+        OwnerRequest request = (Kind)from.U8((int)Kind.ReadElements) switch
+        {
+            Kind.Store => new Store(from.Items(from.Count(bytesEach: 7), RecordPart.Read), from.Bool())
+            {
+                Cuts = from.Bool() ? SlotNumbers.Read(ref from) : null,
+            },
+            Kind.Report => new Report(from.Epoch()),
+            Kind.Read => new Read(from.Items(from.Count(bytesEach: 4), ReadWanted)),
+            _ => new ReadElements(ReadWanted(ref from), from.Counted()),
+        };
+        return from.IsWhole ? request : null;
+    }
+
+    /// <summary>Encodes the request.</summary>
+    public ReadOnlyMemory<byte> Encode()
+    {
+        var bytes = new ArrayBufferWriter<byte>(256 + ((this as Store)?.Parts.Sum(static part => part.Bytes.Length + 24) ?? 0));
+        var to = new ByteWriter(bytes);
+        switch (this)
+        {
+            case Store store:
+                to.U8((byte)Kind.Store);
+                to.Count(store.Parts.Count);
+                foreach (var part in store.Parts)
+                {
+                    part.Write(to);
+                }
+
+                to.Bool(store.IsRepeated);
+                to.Bool(store.Cuts is not null);
+                store.Cuts?.Write(to);
+                break;
+            case Report report:
+                to.U8((byte)Kind.Report);
+                to.Epoch(report.Epoch);
+                break;
+            case Read read:
+                to.U8((byte)Kind.Read);
+                to.Count(read.Records.Count);
+                foreach (var record in read.Records)
+                {
+                    Write(to, record);
+                }
+
+                break;
+            case ReadElements elements:
+                to.U8((byte)Kind.ReadElements);
+                Write(to, elements.Collection);
+                to.Counted(elements.From.Span);
+                break;
+        }
+
+        return bytes.WrittenMemory;
+    }
+
+    private static WantedRecord ReadWanted(ref ByteReader from) => new(from.Key(), from.Long());
+
+    private static void Write(ByteWriter to, WantedRecord record)
+    {
+        to.Key(record.Key);
+        to.Long(record.Needed);
+    }
+
+    /// <summary>Brings committed records. <paramref name="IsRepeated"/>: true if the owner may skip those up to its positions.</summary>
+    public sealed record Store(IReadOnlyList<RecordPart> Parts, bool IsRepeated) : OwnerRequest
+    {
+        /// <summary>The numbers up to which the log no longer has the slots' records; null if the owner has been told.</summary>
+        public SlotNumbers? Cuts { get; init; }
+    }
+
+    /// <summary>Asks the owner to save its positions, and to report them if it follows this very topology.</summary>
+    public sealed record Report(Epoch Epoch) : OwnerRequest;
+
+    /// <summary>Asks for records.</summary>
+    public sealed record Read(IReadOnlyList<WantedRecord> Records) : OwnerRequest;
+
+    /// <summary>Asks for the element records of a collection, from a key on.</summary>
+    public sealed record ReadElements(WantedRecord Collection, ReadOnlyMemory<byte> From) : OwnerRequest;
+}
+
+/// <summary>The answer to an <see cref="OwnerRequest"/>.</summary>
+internal abstract record OwnerAnswer
+{
+    private OwnerAnswer() { }
+
+    private enum Kind : byte
+    {
+        Stored,
+        Reported,
+        Copies,
+        Elements,
+        Unable,
+    }
+
+    /// <summary>Decodes an answer; null if the bytes are malformed.</summary>
+    public static OwnerAnswer? Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var from = new ByteReader(bytes);
+        OwnerAnswer answer = (Kind)from.U8((int)Kind.Unable) switch
+        {
+            Kind.Stored => new Stored(from.Bool(), from.Bool(), from.U64()),
+            Kind.Reported => new Reported(SlotNumbers.Read(ref from)),
+            Kind.Copies => new Copies(from.Items(from.Count(bytesEach: 1), static (ref each) => each.Bool() ? each.Container() : null)),
+            Kind.Elements => new Elements(from.Items(from.Count(bytesEach: 4), RecordPart.ReadRecord), from.Counted()),
+            _ => Unable.Instance,
+        };
+        return from.IsWhole ? answer : null;
+    }
+
+    /// <summary>Encodes the answer.</summary>
+    public ReadOnlyMemory<byte> Encode()
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        var to = new ByteWriter(bytes);
+        switch (this)
+        {
+            case Stored stored:
+                to.U8((byte)Kind.Stored);
+                to.Bool(stored.IsDone);
+                to.Bool(stored.IsFull);
+                to.U64(stored.Life);
+                break;
+            case Reported reported:
+                to.U8((byte)Kind.Reported);
+                reported.Positions.Write(to);
+                break;
+            case Copies copies:
+                to.U8((byte)Kind.Copies);
+                to.Count(copies.Each.Count);
+                foreach (var copy in copies.Each)
+                {
+                    to.Bool(copy is not null);
+                    if (copy is not null)
+                    {
+                        to.Container(copy);
+                    }
+                }
+
+                break;
+            case Elements elements:
+                to.U8((byte)Kind.Elements);
+                to.Count(elements.Records.Count);
+                foreach (var (key, container) in elements.Records)
+                {
+                    RecordPart.WriteRecord(to, key, container);
+                }
+
+                to.Counted(elements.Next.Span);
+                break;
+            default:
+                to.U8((byte)Kind.Unable);
+                break;
+        }
+
+        return bytes.WrittenMemory;
+    }
+
+    /// <summary>The outcome of storing records.</summary>
+    /// <param name="IsDone">True if they are synced.</param>
+    /// <param name="IsFull">True if the disk has only its reserve left.</param>
+    /// <param name="Life">A number that changes whenever the owner restarts or loses positions, and so needs all records again.</param>
+    public sealed record Stored(bool IsDone, bool IsFull, ulong Life) : OwnerAnswer;
+
+    /// <summary>The positions that the owner's disk has.</summary>
+    public sealed record Reported(SlotNumbers Positions) : OwnerAnswer;
+
+    /// <summary>The copies of the first records; null for each that the owner cannot answer for.</summary>
+    public sealed record Copies(IReadOnlyList<Container?> Each) : OwnerAnswer;
+
+    /// <summary>Element records, and the key from which to go on; empty at the end.</summary>
+    public sealed record Elements(IReadOnlyList<(Key Key, Container Container)> Records, ReadOnlyMemory<byte> Next) : OwnerAnswer;
+
+    /// <summary>The owner is behind, has lost something, or cannot use its disk.</summary>
+    public sealed record Unable : OwnerAnswer
+    {
+        /// <summary>The only instance.</summary>
+        public static readonly Unable Instance = new();
+    }
+}

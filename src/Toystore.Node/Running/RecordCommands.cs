@@ -1,0 +1,75 @@
+using System.Buffers;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Bytes;
+using Toystore.Core.Versions;
+using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
+
+namespace Toystore.Node.Running;
+
+/// <summary>The operations in which Dynamo meets the log. They work on a key's container, which Redis commands never see.</summary>
+internal static class RecordCommands
+{
+    /// <summary>Returns <see cref="NodeCommands.Read"/>. <paramref name="seen"/>: a container that was read under the stamp, if any.</summary>
+    public static Job Read(Key key, long stamp, Container? seen) =>
+        JobOf(seen is null ? Words.Of(NodeCommands.Read, key, stamp) : Words.Of(NodeCommands.Read, key, stamp, BytesOf(seen)));
+
+    /// <summary>Returns <see cref="NodeCommands.Write"/>.</summary>
+    public static Job Write(PeerRequest.CoordinateWrite write) => JobOf(Words.Of(NodeCommands.Write, write.Key, Encode(write.Write)));
+
+    /// <summary>Returns <see cref="NodeCommands.Sync"/> for records that were read under a stamp.</summary>
+    public static Job Sync(long stamp, IEnumerable<(Key Key, Container Container)> records)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        foreach (var (key, container) in records)
+        {
+            RecordPart.WriteRecord(new ByteWriter(bytes), key, container);
+        }
+
+        return JobOf(Words.Of(NodeCommands.Sync, stamp, bytes.WrittenMemory));
+    }
+
+    /// <summary>Returns <see cref="NodeCommands.Flush"/> or <see cref="NodeCommands.Barrier"/>.</summary>
+    public static Job Named(string name) => JobOf(Words.Of(name));
+
+    /// <summary>True for one of these operations.</summary>
+    public static bool Has(Job job) =>
+        !job.IsTransaction
+        && Job.CommandOf(job.Commands[0])
+            is { Users: CommandUsers.Nodes, Name: NodeCommands.Read or NodeCommands.Write or NodeCommands.Sync or NodeCommands.Flush or NodeCommands.Barrier };
+
+    /// <summary>Encodes a container as a word or a reply.</summary>
+    public static byte[] BytesOf(Container container)
+    {
+        var bytes = new byte[ContainerCodec.SizeOf(container)];
+        ContainerCodec.Write(container, bytes);
+        return bytes;
+    }
+
+    /// <summary>Decodes a container; null if the bytes are malformed.</summary>
+    public static Container? ContainerOf(ReadOnlyMemory<byte> bytes) =>
+        ContainerCodec.TryRead(bytes, out var container, out var length) && length == bytes.Length ? container : null;
+
+    /// <summary>Returns the reply to a write.</summary>
+    public static Reply ReplyOf(WriteOutcome outcome) => new Reply.Bulk(Encode(to => OutcomeCodec.Write(to, outcome)));
+
+    /// <summary>Returns the outcome in the reply to a write; null if the reply is an error.</summary>
+    public static WriteOutcome? OutcomeOf(Reply reply)
+    {
+        var from = new ByteReader((reply as Reply.Bulk)?.Bytes ?? default);
+        var outcome = OutcomeCodec.WriteOutcome(ref from);
+        return from.IsWhole ? outcome : null;
+    }
+
+    private static Job JobOf(Words request) => new([request.Kept()]);
+
+    private static byte[] Encode(Action<FrameWriter> write)
+    {
+        var to = new FrameWriter();
+        write(to);
+        var bytes = to.Written.ToArray();
+        to.Release();
+        return bytes;
+    }
+}

@@ -1,0 +1,150 @@
+using System.Buffers;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Bytes;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
+
+namespace Toystore.Node.Running;
+
+/// <summary>Runs the <see cref="RecordCommands"/> at the leader.</summary>
+internal sealed class RecordRunner(
+    Workspace workspace,
+    HotKeys keys,
+    KeyLoader loader,
+    ConditionalWrites writes,
+    Backlog backlog,
+    WriteBehind behind,
+    Stamp stamp,
+    LongRuns longRuns,
+    Announcer announcer
+)
+{
+    private static readonly Reply Malformed = new Reply.Error("ERR The request of another node cannot be read; nothing was done.");
+
+    /// <summary>Runs an operation. Returns null if it has to wait.</summary>
+    public Reply? Run(Batch batch, int index)
+    {
+        var request = batch.Jobs[index].Commands[0];
+        workspace.Flush();
+        return Job.CommandOf(request).Name switch
+        {
+            NodeCommands.Read => Read(request),
+            NodeCommands.Write => Write(request),
+            NodeCommands.Sync => Sync(request),
+            NodeCommands.Barrier => Barrier(),
+            _ => Flush(batch, index),
+        };
+    }
+
+    private Reply? Read(WordList request)
+    {
+        if (!request.TryKey(1, out var key) || (request.Count > 3 ? RecordCommands.ContainerOf(request[3].ToArray()) : Container.Empty) is not { } seen)
+        {
+            return Malformed;
+        }
+
+        var hot = keys.Use(key);
+        if (!loader.TryLoadRecord(hot))
+        {
+            return hot.Failure;
+        }
+
+        // A later read of the log must not miss what a quorum read has shown.
+        if (hot.Record.Merge(seen).Digest != hot.Record.Digest)
+        {
+            if (!HasPresentStamp(request, word: 2))
+            {
+                return Reply.Of(stamp.Value);
+            }
+
+            Merge(key, seen);
+        }
+
+        return new Reply.Bulk(RecordCommands.BytesOf(hot.Record));
+    }
+
+    private Reply? Write(WordList request)
+    {
+        var from = new ByteReader(request[2]);
+        var write = (PeerRequest.CoordinateWrite)PeerRequest.CoordinateWrite.Parse(ref from);
+        if (!from.IsWhole)
+        {
+            return Malformed;
+        }
+
+        var hot = keys.Use(write.Key);
+        if (!loader.TryLoadRecord(hot))
+        {
+            return hot.Failure;
+        }
+
+        var needsRoom = write.Value is not null || write.Options.Update is not (null or Update.Swap { Value: null });
+        if (behind.MayRefuse && behind.RefusalIn(hot.Slot, needsRoom) is { } refusal)
+        {
+            return refusal;
+        }
+
+        // Replacing a collection removes its elements too, or a concurrent head would show them all again.
+        if (write.Options.Update is null && !loader.TryLoad(hot, workspace.Now))
+        {
+            return hot.Failure;
+        }
+
+        return RecordCommands.ReplyOf(writes.Run(hot, write, workspace.Now));
+    }
+
+    private Reply? Sync(WordList request)
+    {
+        if (RecordPart.ReadRecords(request[2].ToArray()) is not { } records)
+        {
+            return Malformed;
+        }
+
+        if (!HasPresentStamp(request, word: 1))
+        {
+            return Reply.Of(stamp.Value);
+        }
+
+        if (records.Exists(record => IsLent(ElementKeys.TryGetCollection(record.Key, out var collection) ? collection : record.Key)))
+        {
+            return null;
+        }
+
+        records.ForEach(record => Merge(record.Key, record.Container));
+        return Reply.Ok;
+
+        bool IsLent(Key key) => keys.Find(key)?.State == HotKeyState.Lent;
+    }
+
+    // A long operation may have minted its dots already, and they are not in the backlog yet.
+    private Reply.Bulk? Barrier()
+    {
+        if (longRuns.IsBusy)
+        {
+            return null;
+        }
+
+        stamp.Change();
+        var bytes = new ArrayBufferWriter<byte>();
+        SlotNumbers.Of(backlog.NumberWithEffects).Write(new ByteWriter(bytes));
+        return new Reply.Bulk(bytes.WrittenMemory);
+    }
+
+    private Reply? Flush(Batch batch, int index)
+    {
+        var attempts = batch.Park(index, seed: 0);
+        attempts.Flush ??= behind.FlushAsync();
+        return attempts.Flush.IsCompleted ? Reply.Ok : null;
+    }
+
+    private bool HasPresentStamp(WordList request, int word) => request.TryInteger(word, out var named) && named == stamp.Value;
+
+    private void Merge(Key record, Container container)
+    {
+        keys.Merge(record, container);
+        announcer.NoteChanged(ElementKeys.TryGetCollection(record, out var collection) ? collection : record);
+    }
+}

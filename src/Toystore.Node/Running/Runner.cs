@@ -1,0 +1,147 @@
+using Toystore.Commands;
+using Toystore.Node.Jobs;
+using Toystore.Node.Logs;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Running;
+
+/// <summary>Runs the batches that have reached the leader, one operation after the other, in memory.</summary>
+/// <remarks>
+/// Nothing here waits. An operation that needs a key from a disk or another node is undone and <em>parked</em>, with its client's later
+/// ones, and is tried again in the next turns. If that takes long, it is sent back, and comes again in a batch of its own.
+/// </remarks>
+internal sealed class Runner(
+    ReplicatedLog log,
+    Workspace workspace,
+    CommandRunner commands,
+    RecordRunner records,
+    LongRuns longRuns,
+    EntryWriter entries,
+    WriteBehind behind,
+    TimeProvider time
+)
+{
+    private const int RepliesBytesMax = 4 << 20;
+
+    private static readonly TimeSpan ParkTime = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan TurnTime = TimeSpan.FromMilliseconds(20); // the loop also has to send heartbeats
+
+    private readonly List<Batch> _running = []; // in the order of their arrival
+    private readonly HashSet<ClientState> _parkedClients = [];
+
+    /// <summary>Adds a batch that has operations left to run.</summary>
+    public void Add(Batch batch) => _running.Add(batch);
+
+    /// <summary>Runs what can run now. Returns the time at which a parked operation has waited long enough.</summary>
+    public Deadline? Work()
+    {
+        if (longRuns.TakeResult() is var (ended, index, outcome, hasChanged) && commands.Conclude(ended, index, outcome) is { } reply)
+        {
+            ended.Finish(index, reply, hasChanged);
+            LogReplies(ended);
+        }
+
+        var endAt = Deadline.After(TurnTime, time);
+        Deadline? due = null;
+        foreach (var batch in _running.Where(batch => !longRuns.IsRunning(batch)))
+        {
+            if (batch.IsSuperseded || batch.Deadline.HasPassed(time))
+            {
+                batch.SkipRest(Reply.SendAgain.Instance);
+            }
+            else if (!(batch.IsWrite && behind.IsBehind))
+            {
+                Run(batch, endAt);
+            }
+
+            due = WriteBehind.Earlier(due, batch.IsFinished ? null : WriteBehind.Earlier(batch.ParkedUntil, batch.Deadline));
+        }
+
+        workspace.Flush();
+        foreach (var batch in _running.Where(static batch => batch.IsFinished))
+        {
+            AnswerWhenConfirmed(batch);
+        }
+
+        _running.RemoveAll(static batch => batch.IsFinished);
+        return due;
+    }
+
+    /// <summary>Answers a batch that has finished, once all that it has done and seen is committed.</summary>
+    public void AnswerWhenConfirmed(Batch batch) => entries.WhenConfirmed(() => batch.Answer(log.Commit));
+
+    private void Run(Batch batch, Deadline endAt)
+    {
+        _parkedClients.Clear();
+        var hasParked = false;
+        for (var index = 0; index < batch.Jobs.Length && !longRuns.IsRunning(batch); index++)
+        {
+            var job = batch.Jobs[index];
+            if (!batch.IsOpen(index) || (hasParked && job.Client is { } waiting && _parkedClients.Contains(waiting)))
+            {
+                continue;
+            }
+
+            if (batch.ReplyBytes >= RepliesBytesMax)
+            {
+                batch.SkipRest(Reply.SendAgain.Instance);
+            }
+            else if (job.IsScriptOrTransaction && endAt.HasPassed(time))
+            {
+                log.Wake();
+                LogReplies(batch);
+                return;
+            }
+            else if (!TryRun(batch, index))
+            {
+                hasParked = true;
+                _parkedClients.Add(job.Client!);
+            }
+        }
+
+        if (hasParked && !batch.IsAlone)
+        {
+            batch.ParkedUntil ??= Deadline.After(ParkTime, time);
+            if (batch.ParkedUntil.Value.HasPassed(time))
+            {
+                batch.SkipRest(Reply.SendAlone.Instance);
+            }
+        }
+
+        LogReplies(batch);
+    }
+
+    private bool TryRun(Batch batch, int index)
+    {
+        Reply? reply;
+        bool hasChanged;
+        if (RecordCommands.Has(batch.Jobs[index]))
+        {
+            workspace.Flush();
+            var before = entries.Bytes;
+            reply = records.Run(batch, index);
+            hasChanged = batch.Jobs[index].IsWrite && entries.Bytes > before;
+        }
+        else
+        {
+            reply = commands.Run(batch, index, out hasChanged);
+        }
+
+        if (reply is not null)
+        {
+            batch.Finish(index, reply, hasChanged);
+        }
+
+        return reply is not null;
+    }
+
+    private void LogReplies(Batch batch)
+    {
+        batch.Receipt.End = entries.Index;
+        if (batch.TakeRepliesToLog() is { IsEmpty: false } replies && !batch.IsSuperseded)
+        {
+            batch.Receipt.Logged.Add(replies);
+            entries.Add(batch.Receipt, replies);
+        }
+    }
+}

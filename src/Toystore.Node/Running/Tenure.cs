@@ -1,0 +1,119 @@
+using Toystore.Core.Clocks;
+using Toystore.Node.Jobs;
+using Toystore.Node.Logs;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Running;
+
+/// <summary>This node's work as the log's leader in one term (docs/protocols/writing-behind.md). Its memory ends with the term.</summary>
+internal sealed class Tenure(
+    LogLeader self,
+    ReplicatedLog log,
+    Receipts receipts,
+    Runner runner,
+    Workspace workspace,
+    HotKeys keys,
+    KeyLoader loader,
+    EntryWriter entries,
+    WriteBehind behind,
+    Cutter cutter,
+    VoterChanges voters,
+    ClusterClock clock
+) : ITenure
+{
+    private static readonly TimeSpan BetweenSweeps = TimeSpan.FromMilliseconds(200);
+
+    private Deadline _nextSweep;
+    private bool _isOver;
+
+    /// <summary>The number of keys in memory.</summary>
+    public int HotKeys => keys.Count;
+
+    /// <summary>Runs a try of a batch, or finds its replies. Safe to call from any thread.</summary>
+    public ValueTask<BatchAnswer> RunAsync(BatchTry named, Job[] jobs, Deadline deadline)
+    {
+        var waiting = new Completion<BatchAnswer>();
+        log.Post(() => Admit(named, jobs, deadline, waiting));
+        return waiting.Result;
+    }
+
+    public Deadline? Work()
+    {
+        entries.RunConfirmed();
+        behind.Stream();
+        keys.Timestamp = clock.GetTimestamp();
+        workspace.Begin(clock.GetUtcNow());
+        var due = clock.State == ClockState.Checking ? null : runner.Work();
+        loader.EndTurn();
+        due = WriteBehind.Earlier(due, behind.Seal());
+        cutter.Work();
+        Evict();
+        entries.Finish();
+        if (entries.CommittedBefore > 0)
+        {
+            voters.Work();
+        }
+
+        return due;
+    }
+
+    public void End()
+    {
+        _isOver = true;
+        foreach (var receipt in receipts.All)
+        {
+            receipt.Batch?.Answer(BatchAnswer.Interrupted.Instance);
+        }
+    }
+
+    private void Admit(BatchTry named, Job[] jobs, Deadline deadline, Completion<BatchAnswer> waiting)
+    {
+        var last = receipts.Of(named.Sender);
+        if (_isOver || named.Number < last?.Number)
+        {
+            waiting.Complete(BatchAnswer.NotTaken.Instance);
+            return;
+        }
+
+        // Without a receipt, the batch may have run for a sender that was forgotten since.
+        if (jobs.Length == 0 || named.Term != self.Term || (last is null && named.Known < receipts.Horizon))
+        {
+            waiting.Complete(new BatchAnswer.Leads(self, log.Commit));
+            return;
+        }
+
+        var receipt = receipts.Open(named.Sender, named.Number, entries.Index);
+        if (receipt != last && last?.Batch is { } givenUp)
+        {
+            givenUp.IsSuperseded = true;
+        }
+
+        var isNew = receipt.Batch is null;
+        var batch = receipt.Batch ??= new Batch(jobs, named.IsAlone, receipt);
+        batch.Deadline = deadline;
+        batch.Add(waiting);
+        if (isNew)
+        {
+            receipt.Logged.ForEach(batch.Restore);
+            runner.Add(batch);
+        }
+        else if (batch.IsFinished)
+        {
+            runner.AnswerWhenConfirmed(batch);
+        }
+    }
+
+    private void Evict()
+    {
+        if (_nextSweep.HasPassed(clock))
+        {
+            _nextSweep = Deadline.After(BetweenSweeps, clock);
+            keys.BeginSweep();
+        }
+
+        if (keys.Sweep())
+        {
+            log.Wake();
+        }
+    }
+}

@@ -1,0 +1,120 @@
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Versions;
+
+namespace Toystore.Node.Running;
+
+/// <summary>
+/// The keyspace in which the operations of one turn run, with the hot keys that they have opened. However often they change a key, it gets
+/// one effect.
+/// </summary>
+internal sealed class Workspace
+{
+    private readonly HotKeys _hot;
+    private readonly KeyLoader _loader;
+    private readonly EffectPlanner _planner;
+    private readonly EntryWriter _entries;
+    private readonly Announcer _announcer;
+    private UnixTime _now;
+
+    public Workspace(Keyspace keys, HotKeys hot, KeyLoader loader, EffectPlanner planner, EntryWriter entries, Announcer announcer)
+    {
+        Keys = keys;
+        _hot = hot;
+        _loader = loader;
+        _planner = planner;
+        _entries = entries;
+        _announcer = announcer;
+        keys.SpansSlots = true;
+        keys.Opener = key => !ElementKeys.Has(key.Span) && TryOpen(key, out _);
+    }
+
+    /// <summary>The open keys.</summary>
+    public Keyspace Keys { get; }
+
+    /// <summary>The moment at which the operations run.</summary>
+    public UnixTime Now => _now;
+
+    /// <summary>Sets the moment of the next operations. The keyspace must be empty.</summary>
+    public void Begin(DateTimeOffset now)
+    {
+        Keys.Now = now;
+        Keys.NotesEvents = _announcer.AreEventsWanted;
+        _now = UnixTime.From(now);
+    }
+
+    /// <summary>Opens a key if memory has it, and otherwise begins to load it. <paramref name="failure"/>: the error if that has failed.</summary>
+    public bool TryOpen(Key key, out Reply? failure)
+    {
+        failure = null;
+        if (Keys.IfOpen(key) is not null)
+        {
+            return true;
+        }
+
+        if (TryLoad(key, out failure) is not { } hot)
+        {
+            return false;
+        }
+
+        Keys.Open(hot.Open(_now));
+        return true;
+    }
+
+    /// <summary>Returns a key if memory has it, without opening it. Otherwise begins to load it.</summary>
+    public HotKey? TryLoad(Key key, out Reply? failure)
+    {
+        var hot = _hot.Use(key);
+        var isLoaded = _loader.TryLoad(hot, _now);
+        failure = hot.Failure;
+        return isLoaded ? hot : null;
+    }
+
+    /// <summary>Logs the changes so far, and closes all keys, so that their records can be read and written directly.</summary>
+    public void Flush()
+    {
+        if (Keys.Journal.Count > 0)
+        {
+            Log(Keys, _planner.Plan(Keys));
+        }
+
+        Keys.End();
+        Keys.Clear();
+    }
+
+    /// <summary>Logs the effects that were planned for a keyspace, and gives its hot keys their new records.</summary>
+    public void Log(Keyspace keys, PlannedEffects planned)
+    {
+        var (effects, plan) = planned;
+        foreach (var (key, cached) in plan.Changed)
+        {
+            var hot = _hot.Find(key)!;
+            if (cached is not null || hot.Elements is not null)
+            {
+                _hot.SetElements(hot, cached);
+            }
+
+            _announcer.NoteChanged(key);
+        }
+
+        HotKey? collection = null;
+        foreach (var effect in effects)
+        {
+            if (!ElementKeys.TryGetCollection(effect.Key, out var key))
+            {
+                var hot = _hot.Find(effect.Key)!;
+                var isPacked = hot.Elements is null && effect.Container.LastWrite!.Kind == ValueKind.Collection;
+                _hot.Write(hot, effect.Container, isPacked ? keys.IfOpen(effect.Key)!.Content.Collection : null);
+                continue;
+            }
+
+            collection = collection?.Key == key ? collection : _hot.Find(key)!;
+            _hot.Log(collection, effect);
+        }
+
+        if (plan.Events is not null || plan.Messages is not null)
+        {
+            _entries.WhenConfirmed(() => _announcer.Announce(plan.Events, plan.Messages));
+        }
+    }
+}

@@ -1,0 +1,261 @@
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Quorum;
+using Toystore.Node.Cluster;
+using Toystore.Node.Logs;
+using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Running;
+
+/// <summary>Seals the slots that have been dirty for long enough, and streams their records to the owners.</summary>
+internal sealed class WriteBehind
+{
+    private const int SealedWeightOfTurn = 1 << 20;
+    private const long UnsealedBytesMax = 24 << 20; // of entries, which a new leader replays in about a third of a second
+    private const long LagMax = 16 << 20;
+    private const long RemainingMax = 64 << 20;
+
+    private static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(50); // slots that fall due within it share an entry and a message
+    private static readonly TimeSpan WaitForAll = TimeSpan.FromMilliseconds(200);
+
+    private readonly ReplicatedLog _log;
+    private readonly Backlog _backlog;
+    private readonly EntryWriter _entries;
+    private readonly OwnerCalls _calls;
+    private readonly CurrentCluster _cluster;
+    private readonly Reach _reach;
+    private readonly BehindIntervals _intervals;
+    private readonly NodeLimits _limits;
+    private readonly TimeProvider _time;
+    private readonly Queue<Dirtied> _young = [];
+    private readonly Queue<Dirtied> _old = []; // those with element records, which have outlasted the short interval
+    private readonly List<(long End, Deadline WaitsForAllUntil, TaskCompletionSource Stored)> _flushes = [];
+    private Dictionary<NodeId, RecordStream> _streams = [];
+    private ClusterSnapshot? _followed;
+    private long _announced = -1; // the end of the backlog when its confirmation was last asked for
+    private long _committed;
+
+    public WriteBehind(
+        ReplicatedLog log,
+        Backlog backlog,
+        EntryWriter entries,
+        OwnerCalls calls,
+        CurrentCluster cluster,
+        Reach reach,
+        BehindIntervals intervals,
+        NodeLimits limits,
+        TimeProvider time
+    )
+    {
+        _log = log;
+        _backlog = backlog;
+        _entries = entries;
+        _calls = calls;
+        _cluster = cluster;
+        _reach = reach;
+        _intervals = intervals;
+        _limits = limits;
+        _time = time;
+        backlog.Dirtied += slot => _young.Enqueue(new Dirtied(slot, backlog.Numbers[slot.Slot], time.GetTimestamp(), entries.Bytes));
+    }
+
+    /// <summary>The highest number of each slot's records that any owner has stored.</summary>
+    public SlotNumbers Delivered { get; } = new();
+
+    /// <summary>The streams to the members.</summary>
+    public IReadOnlyCollection<RecordStream> Streams => _streams.Values;
+
+    /// <summary>The index of the first entry with an effect that is not sealed; null if there is none.</summary>
+    public long? FirstUnsealed => (Oldest(_old) ?? Oldest(_young))?.Slot.FirstIndex;
+
+    /// <summary>True if so many owners lag that some slot may lack W which keep up. Writes wait then, or the backlog would have no bound.</summary>
+    public bool IsBehind { get; private set; }
+
+    /// <summary>True if <see cref="RefusalIn"/> may refuse anything.</summary>
+    public bool MayRefuse { get; private set; }
+
+    /// <summary>Returns the error for a write in a slot that too few owners can store; null if it may go ahead.</summary>
+    public Reply? RefusalIn(Slot slot, bool needsRoom)
+    {
+        var now = _cluster.Now;
+        if (needsRoom && LacksOwners(now, slot, static stream => !stream.IsFull) )
+        {
+            return Errors.Of(ErrorCause.DiskFull, "The disks of the key's owners are full; nothing was done. Delete keys, or add space.");
+        }
+
+        var isLogFull = _backlog.RemainingWeight > RemainingMax;
+        return isLogFull && LacksOwners(now, slot, static stream => stream.IsWorking) ? OwnerCalls.OutOfReach : null;
+    }
+
+    /// <summary>Seals all slots. The task completes once W owners have all records, in each slot that has as many within reach.</summary>
+    public Task FlushAsync()
+    {
+        foreach (var dirty in _old.Concat(_young))
+        {
+            _entries.Seal(dirty.Slot.Slot);
+        }
+
+        var stored = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _flushes.Add((_backlog.End, Deadline.After(WaitForAll, _time), stored));
+        return stored.Task;
+    }
+
+    /// <summary>Seals the slots that are due. Returns the time at which the next one is.</summary>
+    public Deadline? Seal()
+    {
+        var (young, old) = _intervals.Under(_cluster.Now);
+        var end = _backlog.End + SealedWeightOfTurn;
+        while (_backlog.End < end && Oldest(_old) is { } dirty && IsDue(dirty, old))
+        {
+            _entries.Seal(dirty.Slot.Slot);
+        }
+
+        while (_backlog.End < end && Oldest(_young) is { } dirty && IsDue(dirty, young))
+        {
+            if (dirty.Slot.HasElements && !IsDue(dirty, old))
+            {
+                _old.Enqueue(_young.Dequeue());
+            }
+            else
+            {
+                _entries.Seal(dirty.Slot.Slot);
+            }
+        }
+
+        if (_announced != _backlog.End)
+        {
+            var announced = _announced = _backlog.End;
+            _entries.WhenConfirmed(() => _committed = announced);
+        }
+
+        return Earlier(DueAt(Oldest(_old), old), DueAt(Oldest(_young), young));
+    }
+
+    /// <summary>Sends the committed records to the owners that are ready for more.</summary>
+    public void Stream()
+    {
+        var now = _cluster.Now;
+        FollowTopology(now);
+        var lagging = 0;
+        var failing = 0;
+        MayRefuse = _backlog.RemainingWeight > RemainingMax;
+        foreach (var stream in _streams.Values)
+        {
+            // What the owners are told of the cut must be committed too.
+            if (_entries.CommittedBefore > 0)
+            {
+                stream.Work(now, _committed);
+            }
+
+            MayRefuse |= stream.IsFull;
+            if (now.Voters.Ring.Involves(stream.Owner))
+            {
+                failing += stream.IsWorking ? 0 : 1;
+                lagging += stream.IsWorking && LagOf(stream) > LagMax ? 1 : 0;
+            }
+        }
+
+        IsBehind = lagging > 0 && lagging + failing > now.Topology.Quorums.Copies - now.Topology.Quorums.Writes;
+        _flushes.RemoveAll(flush => IsStored(now, flush.End, flush.WaitsForAllUntil) && flush.Stored.TrySetResult());
+    }
+
+    /// <summary>Returns the earlier of two times.</summary>
+    public static Deadline? Earlier(Deadline? one, Deadline? other) => one is null || other?.Timestamp < one.Value.Timestamp ? other : one;
+
+    private long LagOf(RecordStream stream) => _backlog.End - Math.Max(stream.Passed, _backlog.CutAt);
+
+    private void FollowTopology(ClusterSnapshot now)
+    {
+        if (now == _followed)
+        {
+            return;
+        }
+
+        _followed = now;
+        _streams = now.Topology.MemberIds().ToDictionary(member => member, StreamTo);
+        foreach (var stream in _streams.Values)
+        {
+            stream.Restart();
+        }
+
+        RecordStream StreamTo(NodeId member) =>
+            _streams.GetValueOrDefault(member) ?? new RecordStream(member, _log, _backlog, Delivered, _calls, _limits, _time);
+    }
+
+    // Slots that were sealed early are still in the queues.
+    private Dirtied? Oldest(Queue<Dirtied> queue)
+    {
+        while (queue.TryPeek(out var first))
+        {
+            if (first.Slot.IsDirty && first.Number == _backlog.Numbers[first.Slot.Slot])
+            {
+                return first;
+            }
+
+            queue.Dequeue();
+        }
+
+        return null;
+    }
+
+    private bool IsDue(Dirtied dirty, TimeSpan interval) =>
+        _entries.Bytes - dirty.EntryBytes > UnsealedBytesMax || DueAt(dirty, interval)!.Value.HasPassed(_time);
+
+    private Deadline? DueAt(Dirtied? dirty, TimeSpan interval)
+    {
+        var step = (long)(Slack.TotalSeconds * _time.TimestampFrequency);
+        return dirty is { At: var at } ? new Deadline((at + (long)(interval.TotalSeconds * _time.TimestampFrequency)) / step * step) : null;
+    }
+
+    private bool IsStored(ClusterSnapshot now, long end, Deadline waitsForAllUntil)
+    {
+        var behind = _streams.Values.Where(stream => stream.Passed < end).ToList();
+        if (_committed < end || (behind.Exists(static stream => stream.IsWorking) && !waitsForAllUntil.HasPassed(_time)))
+        {
+            return false;
+        }
+
+        var first = _backlog.PlaceOf(behind.Count == 0 ? end : behind.Min(static stream => stream.Passed));
+        return _backlog
+            .Sealed.Skip(first)
+            .TakeWhile(each => each.Start < end)
+            .All(each =>
+                !LacksOwners(now, each.Part.Slot, stream => stream.Passed > each.Start)
+                || LacksOwners(now, each.Part.Slot, stream => !_reach.IsOutOfReach(now, stream.Owner))
+            );
+    }
+
+    private bool LacksOwners(ClusterSnapshot now, Slot slot, Func<RecordStream, bool> counts)
+    {
+        var counted = default(OwnerSet);
+        var owners = now.Ring.AllOwners(slot);
+        for (var position = 0; position < owners.Length; position++)
+        {
+            if (_streams.TryGetValue(owners[position], out var stream) && counts(stream))
+            {
+                counted.Add(position);
+            }
+        }
+
+        return OwnersNeeded.Of(now, slot, isStrict: true).Missing(counted) > 0;
+    }
+
+    // A slot, with its number, the timestamp and the length of the term's entries when it became dirty.
+    private readonly record struct Dirtied(DirtySlot Slot, long Number, long At, long EntryBytes);
+}
+
+/// <summary>How long a slot stays dirty. The longer it does, the more of its writes replace each other before any is stored.</summary>
+/// <param name="OfKeys">The interval of a slot without element records that have changed.</param>
+/// <param name="OfElements">The interval of any other. The items of a queue mostly come and go within it.</param>
+internal sealed record BehindIntervals(TimeSpan OfKeys, TimeSpan OfElements)
+{
+    private static readonly BehindIntervals WithRegions = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(100));
+
+    /// <summary>The intervals of the product.</summary>
+    public static BehindIntervals Default { get; } = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(5));
+
+    /// <summary>Returns the intervals under a topology. A region that is cut off goes on from its copies, so they must not lag for long.</summary>
+    public BehindIntervals Under(ClusterSnapshot now) => now.Topology.Regions.IsEmpty ? this : WithRegions;
+}
