@@ -1,3 +1,5 @@
+using Toystore.Core.Logs;
+
 namespace Toystore.Core.Placement;
 
 /// <summary>

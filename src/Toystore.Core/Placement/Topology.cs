@@ -1,5 +1,6 @@
 using Toystore.Core.Access;
 using Toystore.Core.Bytes;
+using Toystore.Core.Logs;
 
 namespace Toystore.Core.Placement;
 

@@ -2,7 +2,6 @@ using System.Buffers;
 using Toystore.Core.Access;
 using Toystore.Core.Bytes;
 using Toystore.Core.Logs;
-using Toystore.Node;
 
 namespace Toystore.Core.Placement;
 

@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Agreement;
+using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers;
 

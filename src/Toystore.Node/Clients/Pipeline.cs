@@ -33,6 +33,7 @@ internal sealed class Pipeline(
     private const int TimeoutsOfBatch = 2; // for a takeover, and for the next leader's answer
     private const int TimeoutsAlone = 30; // for a long script, or a large collection to load
 
+    private static readonly TimeSpan LastChance = TimeSpan.FromMilliseconds(60); // a search for the leader takes almost so long
     private static readonly Reply NoLeader = Errors.Of(Refusals.NoLeader);
     private static readonly Reply NoMajority = Errors.Of(
         ErrorCause.Unavailable,
@@ -193,13 +194,7 @@ internal sealed class Pipeline(
     private async ValueTask SendAsync(OutgoingOperations batch, BatchKind kind, int timeouts)
     {
         var operations = batch.Operations;
-        foreach (var abandoned in operations.FindAll(static operation => operation.Job.IsAbandoned?.Invoke() == true))
-        {
-            operations.Remove(abandoned);
-            abandoned.Receiver.End(abandoned.Number, Reply.NullArray.Instance, problem: null);
-            abandoned.Receiver.Wake();
-        }
-
+        operations.RemoveAll(TryWithdraw);
         var jobs = operations.Select(static operation => operation.Job).ToArray();
         var deadline = Deadline.After(timeouts * limits.TimeoutOf(batch.Bytes), time);
         var replies = jobs.Length == 0 ? [] : await sender.RunAsync(jobs, kind, deadline);
@@ -210,6 +205,7 @@ internal sealed class Pipeline(
         for (var index = 0; index < operations.Count; index++)
         {
             var operation = operations[index];
+            operation.Line!.HasFailed = replies is null;
             var reply = replies?[index] ?? (isOutOfReach ? NoMajority : Reply.SendAgain.Instance);
             if (FinalReplyOf(operation, reply, now) is not { } final)
             {
@@ -236,6 +232,22 @@ internal sealed class Pipeline(
 
         unwoken?.Wake();
         Resume(CollectionsMarshal.AsSpan(batch.Lines));
+    }
+
+    // Ends an operation that nobody waits for any more.
+    private bool TryWithdraw(Operation operation)
+    {
+        var reply =
+            operation.Job.IsAbandoned?.Invoke() == true ? Reply.NullArray.Instance
+            : operation.Job.Deadline is { } deadline && deadline.Remaining(time) <= (operation.Line!.HasFailed ? LastChance : TimeSpan.Zero) ? NoLeader
+            : null;
+        if (reply is not null)
+        {
+            operation.Receiver.End(operation.Number, reply, problem: null);
+            operation.Receiver.Wake();
+        }
+
+        return reply is not null;
     }
 
     // Returns null for an operation that has not ended, and prepares its next step.
@@ -284,6 +296,8 @@ internal sealed class Pipeline(
         public List<Operation> Waiting { get; } = [];
 
         public long AnsweredAt { get; set; }
+
+        public bool HasFailed { get; set; } // true if its last batch found no leader
     }
 
     private sealed class Operation(Job job, IJobReceiver receiver, int number)

@@ -1,4 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
 using Toystore.Core;
+using Toystore.Core.Logs;
 using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
 using Toystore.Core.Versions;

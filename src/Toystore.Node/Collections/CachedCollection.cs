@@ -96,6 +96,9 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     /// <summary>True if records have arrived that have not been read.</summary>
     public bool HasArrivals => !Volatile.Read(ref _arrivals).IsEmpty;
 
+    /// <summary>True if this copy has the type and the generations of a head.</summary>
+    public bool Suits(CollectionHead head) => Suits(head, since);
+
     /// <summary>
     /// True if this copy has the type and the generations of a head, and was loaded under the same <paramref name="slotSince"/>.
     /// </summary>

@@ -28,6 +28,18 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, CurrentCl
     /// <summary>Raised when the list gets its first record.</summary>
     public event Action? Arrived;
 
+    /// <summary>True if some records did not fit into the list.</summary>
+    public bool HasOverflowed
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _overflowed.Count > 0;
+            }
+        }
+    }
+
     /// <summary>Returns the actor of the writes that the leader of a term makes. No node has the id 0.</summary>
     public static ActorId ActorOf(Term term) => new(default, term.Nonce);
 
@@ -123,12 +135,20 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, CurrentCl
         }
     }
 
-    /// <summary>True if a record is listed.</summary>
-    public bool Has(Key key)
+    /// <summary>
+    /// True if the last write of a record was made without the log, and has not got there from this node. The log then has no later one
+    /// that this side could have waited for.
+    /// </summary>
+    public bool IsWrittenHere(Key key, Container record)
     {
+        if (record.LastWrite is not { } last || !IsOutside(last.Dot, record.Context.Floor))
+        {
+            return false;
+        }
+
         lock (_lock)
         {
-            return _records.ContainsKey(key);
+            return _records.ContainsKey(key) || _overflowed.Contains(Slot.Of(key)) || !cluster.Now.Whole.Owns(Slot.Of(key));
         }
     }
 

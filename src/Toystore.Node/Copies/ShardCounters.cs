@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Copies;

@@ -2,6 +2,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Collections;
 using Toystore.Node.Copies;
+using Toystore.Node.Healing;
 using Toystore.Node.Operators;
 using Toystore.Node.Publishing;
 using Toystore.Node.Requests;
@@ -28,7 +29,7 @@ internal sealed class JobParts
         RequestParts requests,
         Publisher publisher,
         ChangeStreams streams,
-        Func<bool> isReady
+        Func<Introductions> introductions
     )
     {
         var parts = requests.Coordination;
@@ -135,6 +136,7 @@ internal sealed class JobParts
             parts.Reader,
             parts.OwnCopies,
             parts.HoldingReadServices,
+            copies.Outside,
             parts.Wheel,
             parts.Time
         );
@@ -238,6 +240,8 @@ internal sealed class JobParts
                 seams.Log
             )
         );
+        var slotLeaders = new JobRouter(parts.Cluster, parts.Leaders, parts.Reach, dispatcher.Queue);
+        Log = parts.Cluster.Now.HasLog ? new LogParts(basis, copies, requests, leader, Local, Reloads, slotLeaders, introductions) : null;
         Commands = new CommandRouter(
             parts.Cluster,
             parts.Counters,
@@ -250,7 +254,7 @@ internal sealed class JobParts
             parts.Limits,
             parts.Time,
             requests.Router,
-            new JobRouter(parts.Cluster, parts.Leaders, parts.Reach, dispatcher.Queue),
+            Log?.Pipeline ?? (IJobRouter)slotLeaders,
             reads
         )
         {
@@ -275,7 +279,7 @@ internal sealed class JobParts
             Voting.SlotCallsServices,
             parts.Limits,
             parts.Time,
-            isReady
+            () => introductions() is { IsDecided: true, MayServe: true }
         );
         copies.Replica.Applied += NoteApplied;
         if (seams.Meter is { } meter)
@@ -306,6 +310,9 @@ internal sealed class JobParts
 
     /// <summary>The parts that ballots and votes work with.</summary>
     public VotingParts Voting { get; }
+
+    /// <summary>The parts of the cluster's log; null if it has none. Rounds then run only the jobs that are merged.</summary>
+    public LogParts? Log { get; }
 
     public LeadClaims Claims { get; }
 

@@ -135,7 +135,10 @@ internal sealed class LogParts
 
     private Tenure BeginTenure(Term term, LogPiece stored)
     {
-        var (cluster, seams, limits, random) = (_basis.Cluster, _basis.Seams, _basis.Limits, _basis.Random);
+        var cluster = _basis.Cluster;
+        var seams = _basis.Seams;
+        var limits = _basis.Limits;
+        var random = _basis.Random;
         var time = seams.Time;
         var backlog = new Backlog();
         var receipts = new Receipts(time);

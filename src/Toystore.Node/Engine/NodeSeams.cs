@@ -15,6 +15,7 @@ using Toystore.Node.Membership;
 using Toystore.Node.Operators;
 using Toystore.Node.Peers;
 using Toystore.Node.Publishing;
+using Toystore.Node.Running;
 using Toystore.Node.Runtime;
 using Toystore.Node.Voting;
 using Toystore.Storage;
@@ -100,6 +101,9 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
 
     /// <inheritdoc cref="PackingLimits"/>
     public PackingLimits Packing { get; init; } = PackingLimits.Default;
+
+    /// <inheritdoc cref="BehindIntervals"/>
+    public BehindIntervals Intervals { get; init; } = BehindIntervals.Default;
 
     /// <summary>The memory for the keys that one job opens, in bytes: enough for two collections of the largest size.</summary>
     public long OpenBytesMax { get; init; } = 2 * MemoryBudgets.OfProcess.Collections;

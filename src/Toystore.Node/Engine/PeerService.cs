@@ -107,8 +107,8 @@ internal sealed partial class PeerService(
             : AnswerAllAsync(snapshot, call, cancellationToken);
     }
 
-    // True for anti-entropy, repair and the pacing of hints. They wait neither for a newer topology nor for this node to serve keys.
-    private static bool IsForHealing(PeerRequest request) => request is PeerRequest.Rounds or PeerRequest.Repair or PeerRequest.AskRoom;
+    // True for anti-entropy, repair, the pacing of hints, and voters. They wait neither for a newer topology nor for this node to serve keys.
+    private static bool IsForHealing(PeerRequest request) => request is PeerRequest.Rounds or PeerRequest.Repair or PeerRequest.AskRoom or PeerRequest.ToVoter;
 
     private static bool IsAwaitedByClient(PeerRequest request) =>
         request
@@ -188,6 +188,9 @@ internal sealed partial class PeerService(
             PeerRequest.ScanElements scan => Fence(snapshot, call, scan.Key, owns: true) ?? jobs.Local.AnswerAsync(scan),
             PeerRequest.RunJobs or PeerRequest.Votes => AnswerAsLeaderAsync(snapshot, call, call.Request, LeaderRole.Owner),
             PeerRequest.ToLeader(_, var role, var request) => AnswerAsLeaderAsync(snapshot, call, request, role),
+            PeerRequest.ToVoter(var message) when jobs.Log is { } log => new(log.Log.Receive(call.From, message)),
+            PeerRequest.RunBatch(var message) when jobs.Log is { } log => log.Batches.AnswerAsync(message, call.Deadline),
+            PeerRequest.ToOwner(var message) when jobs.Log is { } log => log.Owner.AnswerAsync(message),
             PeerRequest.ReadKept read => Fence(snapshot, call, read.Key, owns: false) ?? ReadKeptAsync(read, cancellationToken),
             PeerRequest.Rounds asked => AnswerAntiEntropyAsync(snapshot, call.From, asked.Message, cancellationToken),
             PeerRequest.Repair asked => new ValueTask<PeerReply>(new PeerReply.Repair(healing.Repairs.Look(asked.Slot, asked.Begins))),

@@ -2,6 +2,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Jobs;
 
@@ -52,6 +53,9 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
 
     /// <summary>For a blocking pop, the test whether its client has left. It is then not sent, and replies with a null.</summary>
     public Func<bool>? IsAbandoned { get; init; }
+
+    /// <summary>The time after which the job must not begin, if its caller has its own; otherwise null. Not sent.</summary>
+    public Deadline? Deadline { get; init; }
 
     /// <summary>True if one owner may answer the job without a quorum: a single read, and no script.</summary>
     public bool MayBeStale => !RefusesStale && !IsWrite && !IsAtomic && !IsScriptOrTransaction;

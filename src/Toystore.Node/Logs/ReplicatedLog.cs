@@ -104,9 +104,14 @@ internal sealed class ReplicatedLog(
     /// <summary>Has the loop look at the topology, and call <see cref="ITenure.Work"/>.</summary>
     public void Wake() => Wakeup.Set();
 
-    /// <summary>Takes a message from another voter.</summary>
+    /// <summary>Takes a message from another voter. An empty one only asks whether this node could be a voter.</summary>
     public PeerReply Receive(NodeId from, ReadOnlyMemory<byte> bytes)
     {
+        if (bytes.IsEmpty)
+        {
+            return _voter is not null && !IsDiskRefusing ? PeerReply.Here.Instance : PeerReply.Overloaded.Instance;
+        }
+
         var reader = new ByteReader(bytes);
         var message = reader.Message();
         if (!reader.IsWhole)

@@ -41,6 +41,9 @@ internal sealed class Router(
     private int _underway;
     private int _localUnderway; // requests for region-local keys; those that wait for distant voters cannot use up their limit
 
+    /// <summary>The ways of requests for global keys; null if the cluster has no log. To be set before the first request.</summary>
+    public IWays? Ways { get; set; }
+
     /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default)
@@ -76,6 +79,10 @@ internal sealed class Router(
             {
                 var needed = options.R ?? current.Now.Topology.Quorums.Reads;
                 outcome = new ReadOutcome.Unavailable(needed, 0, whyNotServing) { IsTransient = true };
+            }
+            else if (Ways is not null && !isLocal)
+            {
+                outcome = await Ways.ReadAsync(snapshot, key, options, deadline, cancellationToken);
             }
             else if (acceptsStale && reach.SkipsVoters(snapshot, Slot.Of(key)))
             {
@@ -156,15 +163,12 @@ internal sealed class Router(
 
         try
         {
-            var outcome = serving.Doubt is { } whyNotServing
-                ? new ListOutcome.Unavailable(whyNotServing) { IsTransient = true }
-                : await lister.ListAsync(
-                    current.Now,
-                    options,
-                    silent: [],
-                    Deadline.After(options.Timeout ?? ListTimeout, time),
-                    cancellationToken
-                );
+            var deadline = Deadline.After(options.Timeout ?? ListTimeout, time);
+            var refusal =
+                serving.Doubt is { } whyNotServing ? new ListOutcome.Unavailable(whyNotServing) { IsTransient = true }
+                : Ways is null || isLocal ? null
+                : await Ways.BeforeListingAsync(deadline);
+            var outcome = refusal ?? await lister.ListAsync(current.Now, options, silent: [], deadline, cancellationToken);
             return request.End(outcome);
         }
         catch (Exception exception)
@@ -220,7 +224,7 @@ internal sealed class Router(
         }
 
         // A write with an explicit timeout bypasses the window, because the wait for a place would come on top of that timeout.
-        var windowedSlot = options is { DependsOnValue: true, Timeout: null } && !isLocal ? Slot.Of(key) : default(Slot?);
+        var windowedSlot = options is { DependsOnValue: true, Timeout: null } && !isLocal && Ways is null ? Slot.Of(key) : default(Slot?);
         var place = default(WorkWindow.Place);
         var hasSucceeded = false;
         try
@@ -237,13 +241,13 @@ internal sealed class Router(
             var deadline = Deadline.After(options.Timeout ?? limits.TimeoutOf(bytes), time);
             var attempt = serving.Doubt is { } whyNotServing
                 ? Refusals.Transient(whyNotServing)
-                : await writeRouter.RouteWriteAsync(new RoutedWrite(current.Now.For(key), Slot.Of(key), key, value, options, deadline));
+                : await RouteAsync(new RoutedWrite(current.Now.For(key), Slot.Of(key), key, value, options, deadline));
             while (attempt.StartsAgain)
             {
                 // The owners of the key have changed before anything was stored. The write starts again with the current owners.
                 attempt = deadline.HasPassed(time)
                     ? Refusals.Transient("The owners of the key changed, and the request timed out; nothing was written.")
-                    : await writeRouter.RouteWriteAsync(new RoutedWrite(current.Now.For(key), Slot.Of(key), key, value, options, deadline));
+                    : await RouteAsync(new RoutedWrite(current.Now.For(key), Slot.Of(key), key, value, options, deadline));
             }
 
             hasSucceeded = attempt.Outcome is not (WriteOutcome.NotDone or WriteOutcome.Unknown);
@@ -283,6 +287,9 @@ internal sealed class Router(
 
     /// <summary>Ends a request that <see cref="TryEnter"/> has counted.</summary>
     public void Leave(bool isLocal = false) => Interlocked.Decrement(ref CounterOf(isLocal));
+
+    private ValueTask<WriteAttempt> RouteAsync(RoutedWrite write) =>
+        Ways is null || write.Snapshot.View == OwnerView.Local ? writeRouter.RouteWriteAsync(write) : Ways.WriteAsync(write);
 
     private ref int CounterOf(bool isLocal) => ref isLocal ? ref _localUnderway : ref _underway;
 }

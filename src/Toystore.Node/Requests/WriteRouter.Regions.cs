@@ -40,8 +40,8 @@ internal sealed partial class WriteRouter
         return AsSloppy(await WriteAtOwnerAsync(write with { Snapshot = write.Snapshot.Fallback }));
     }
 
-    // Starts a new timeout, since the atomic operation may have spent the first one on finding that the owners are away.
-    private async ValueTask<WriteAttempt> AddToShareAsync(ClusterSnapshot snapshot, Slot slot, Key key, WriteOptions options)
+    /// <summary>Adds an increment to this node's share of a counter that merges.</summary>
+    public async ValueTask<WriteAttempt> AddToShareAsync(ClusterSnapshot snapshot, Slot slot, Key key, WriteOptions options)
     {
         var deadline = Deadline.After(options.Timeout ?? limits.Timeout, time);
         return MayWriteInRegion(snapshot, slot, options) && reach.GivesUpVoters(snapshot, slot)

@@ -96,8 +96,8 @@ internal sealed partial class WriteRouter(
         return await ForwardInOrderAsync(write, refused);
     }
 
-    // True for an increment of a counter that merges. Without a majority, it can be added to this node's own share of the counter.
-    private static bool MayAddToShare(ClusterSnapshot snapshot, Key key, WriteOptions options) =>
+    /// <summary>True for an increment of a counter that merges, which a node can add to its own share without a majority.</summary>
+    public static bool MayAddToShare(ClusterSnapshot snapshot, Key key, WriteOptions options) =>
         options is { Update: Update.Add or Update.AddFraction, Precondition: null, Sloppy: not false }
         && snapshot.Topology.Policies.For(key) == ConflictPolicy.Counters;
 

@@ -74,6 +74,36 @@ internal sealed class KeyOpener(
         return OpenString(key, reading, moment);
     }
 
+    /// <summary>Returns a key without a collection, as the log's leader has it.</summary>
+    public static StoredKey StringOf(Key key, Container record, UnixTime moment) =>
+        OpenString(key, new KeyReading(record, Certainty.Strict, null), moment);
+
+    /// <summary>Returns a key with a whole collection, as the log's leader has it.</summary>
+    public static StoredKey CollectionOf(
+        Key key,
+        Container record,
+        CollectionHead head,
+        Collection collection,
+        CachedCollection? cached,
+        UnixTime moment
+    )
+    {
+        var isAlive = head.IsAlive(moment);
+        var digest = cached?.Digest ?? 0;
+        var isUntidy = collection is { Count: 0 } or { ExpiredCount: > 0 };
+        var isUnsettled = isAlive ? head.ConfirmedDigest != digest || isUntidy : record.Siblings.Length > 1;
+        var content = isAlive ? new KeyContent(collection, head.ExpiresAt?.ToDateTimeOffset()) : default;
+        return new StoredKey(key, content, record, Certainty.Strict)
+        {
+            Head = head,
+            Cached = cached,
+            Overlay = cached?.Packed ?? PackedOverlay.None,
+            HasHiddenValue = !isAlive && record.Has(ValueKind.Bytes),
+            Version = VersionOf(record, isAlive, digest + (ulong)collection.ExpiredCount),
+            IsUnsettled = isUnsettled && CollectionHead.WithoutOutdatedRepairs(record) is null,
+        };
+    }
+
     private bool HasExpiredSince(Container record, UnixTime moment) =>
         record.LastWrite?.ExpiresAt is { } expiry && moment < expiry && expiry <= UnixTime.From(time.GetUtcNow());
 

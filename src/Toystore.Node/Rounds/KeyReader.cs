@@ -4,6 +4,7 @@ using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
@@ -22,6 +23,7 @@ internal sealed class KeyReader(
     QuorumReader reader,
     OwnCopies ownCopies,
     HoldingReadServices holdingReadServices,
+    OutsideVersions? outside,
     TimerWheel wheel,
     TimeProvider time
 )
@@ -36,7 +38,9 @@ internal sealed class KeyReader(
             : await AskOwnersAsync(cluster, key, read.Hold, deadline);
 
         // The owners in a region may all lack a write of the voters (regions.md, rule 3).
-        return cluster.View == OwnerView.Fallback && reading.Certainty > Certainty.InRegion
+        // The copies lag behind a log in the same way.
+        var mayLag = cluster.View == OwnerView.Fallback || outside?.IsWrittenHere(key, reading.Record) == false;
+        return mayLag && reading.Certainty > Certainty.InRegion
             ? reading with
             {
                 Certainty = Certainty.InRegion,

@@ -73,7 +73,7 @@ internal readonly record struct Route(RouteKind Kind, ulong Lane = 0, NodeId Lea
         var isKeyless = job is { Keys.IsEmpty: true, IsScriptOrTransaction: true, Purpose: SlotPurpose.None };
 
         // The jobs of a slot without a majority may fall back, and must not hold up those of other slots.
-        if (!(isKeyless || JobBatch.MayShare(job)) || reach.LeaderWithMajority(cluster, slot) is not { } leader)
+        if (cluster.HasLog || !(isKeyless || JobBatch.MayShare(job)) || reach.LeaderWithMajority(cluster, slot) is not { } leader)
         {
             return new Route(RouteKind.OneSlot, lane);
         }

@@ -5,6 +5,7 @@ using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Collections;
 using Toystore.Node.Copies;
+using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
 
@@ -28,6 +29,12 @@ internal sealed class Owner(
     private readonly ulong _process = random.Next();
     private readonly TurnOrder _stores = new();
     private readonly Dictionary<Slot, (long Number, int Parts, int Losses)> _begun = []; // records of several parts; only in a turn of _stores
+
+    /// <summary>Answers another node.</summary>
+    public async ValueTask<PeerReply> AnswerAsync(ReadOnlyMemory<byte> message) =>
+        OwnerRequest.Decode(message) is { } request
+            ? new PeerReply.OfLog((await AnswerAsync(request)).Encode())
+            : new PeerReply.Failed("the request of the log's leader cannot be read");
 
     /// <summary>Answers a request.</summary>
     public async ValueTask<OwnerAnswer> AnswerAsync(OwnerRequest request)

@@ -24,11 +24,10 @@ internal sealed class RecordRunner(
 {
     private static readonly Reply Malformed = new Reply.Error("ERR The request of another node cannot be read; nothing was done.");
 
-    /// <summary>Runs an operation. Returns null if it has to wait.</summary>
+    /// <summary>Runs an operation while no key is open. Returns null if it has to wait.</summary>
     public Reply? Run(Batch batch, int index)
     {
         var request = batch.Jobs[index].Commands[0];
-        workspace.Flush();
         return Job.CommandOf(request).Name switch
         {
             NodeCommands.Read => Read(request),
@@ -81,7 +80,7 @@ internal sealed class RecordRunner(
             return hot.Failure;
         }
 
-        var needsRoom = write.Value is not null || write.Options.Update is not (null or Update.Swap { Value: null });
+        var needsRoom = write.Value is not null || write.Options.Update is not (null or Update.Swap { By: null });
         if (behind.MayRefuse && behind.RefusalIn(hot.Slot, needsRoom) is { } refusal)
         {
             return refusal;

@@ -32,7 +32,7 @@ internal sealed class WriteBehind
     private readonly Queue<Dirtied> _young = [];
     private readonly Queue<Dirtied> _old = []; // those with element records, which have outlasted the short interval
     private readonly List<(long End, Deadline WaitsForAllUntil, TaskCompletionSource Stored)> _flushes = [];
-    private Dictionary<NodeId, RecordStream> _streams = [];
+    private volatile Dictionary<NodeId, RecordStream> _streams = []; // replaced, never changed: a long operation reads it too
     private ClusterSnapshot? _followed;
     private long _announced = -1; // the end of the backlog when its confirmation was last asked for
     private long _committed;
@@ -58,6 +58,7 @@ internal sealed class WriteBehind
         _intervals = intervals;
         _limits = limits;
         _time = time;
+        FollowTopology(cluster.Now);
         backlog.Dirtied += slot => _young.Enqueue(new Dirtied(slot, backlog.Numbers[slot.Slot], time.GetTimestamp(), entries.Bytes));
     }
 
@@ -174,7 +175,7 @@ internal sealed class WriteBehind
         }
 
         _followed = now;
-        _streams = now.Topology.MemberIds().ToDictionary(member => member, StreamTo);
+        _streams = now.Topology.Members.ToArray().Select(static member => member.Id).ToDictionary(static member => member, StreamTo);
         foreach (var stream in _streams.Values)
         {
             stream.Restart();

@@ -292,6 +292,12 @@ internal struct LeaderSearch
     // Every owner that might find a majority for the request is asked before any fallback.
     private readonly LeaderChoice ChooseInSlot(Slot slot)
     {
+        // With a log, only an operation that its sender has decided to merge comes here.
+        if (_cluster.HasLog)
+        {
+            return ChooseFallback(slot);
+        }
+
         var stateOf = _stateOf;
         foreach (var owner in _withoutMajority)
         {

@@ -132,7 +132,8 @@ internal sealed class ReadCoordinator(
         return ownCopies.Knows(cluster, slot, own) ? own.Container : null;
     }
 
-    private ReadOutcome Shown(
+    /// <summary>Returns what a read shows of a container.</summary>
+    public ReadOutcome Shown(
         ClusterSnapshot cluster,
         Key key,
         Container container,

@@ -98,12 +98,7 @@ internal sealed partial class WriteCoordinator(
     /// </summary>
     public WriteOutcome? Check(ClusterSnapshot cluster, Slot slot, WriteOptions options, out VersionVector seen, out VersionVector since)
     {
-        seen = default;
-        since = default;
-        var quorums = cluster.Ring.QuorumsOf(slot);
-        var problem = RequestQuorums.ProblemOf(options.W ?? quorums.Writes, "W", quorums, cluster)
-            ?? (options.Context is { } token ? ReadToken(cluster, slot, token, out seen) : null)
-            ?? (options.Precondition is Precondition.Unchanged unchanged ? ReadToken(cluster, slot, unchanged.Since, out since) : null);
+        var problem = ProblemOf(cluster, slot, options, out seen, out since);
         return problem is not null
             ? new WriteOutcome.Invalid(problem)
             : reach.TooFew(
@@ -112,6 +107,17 @@ internal sealed partial class WriteCoordinator(
                 OwnersNeeded.Of(cluster, slot, options.W),
                 sloppy: RequestQuorums.IsSloppy(options) && !options.DependsOnValue
             );
+    }
+
+    /// <summary>Returns what is wrong with the W or the contexts of a write; null if nothing is. See <see cref="Check"/>.</summary>
+    public string? ProblemOf(ClusterSnapshot cluster, Slot slot, WriteOptions options, out VersionVector seen, out VersionVector since)
+    {
+        seen = default;
+        since = default;
+        var quorums = cluster.Ring.QuorumsOf(slot);
+        return RequestQuorums.ProblemOf(options.W ?? quorums.Writes, "W", quorums, cluster)
+            ?? (options.Context is { } token ? ReadToken(cluster, slot, token, out seen) : null)
+            ?? (options.Precondition is Precondition.Unchanged unchanged ? ReadToken(cluster, slot, unchanged.Since, out since) : null);
     }
 
     // Chooses what a write outside a batch has to ask the owners first.
