@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Toystore.Commands;
 using Toystore.Core;
@@ -96,6 +97,20 @@ public sealed partial class ToystoreNode
         var files = hasFiles ? new AuditFiles(Path.Combine(_options.DataDirectory, "audit")) : null;
         Access = new NodeAccess(new AuditLog(_options.NodeId, _options.Audit, files, time, loggers.CreateLogger(AuditLog.Category)), time);
         Backup = new BackupParts(() => Running, () => WhyNotRunning, Clock);
+    }
+
+    /// <summary>
+    /// Creates the side of a node that endpoints use, for a node that is up on other seams than disks and sockets, as in the simulator.
+    /// The caller stops <paramref name="running"/>.
+    /// </summary>
+    internal ToystoreNode(ToystoreOptions options, NodeLifetime running, NodeSeams seams)
+        : this(Options.Create(options), seams.Time, NullLoggerFactory.Instance)
+    {
+        _node = running;
+        Clock = running.Engine!.Clock;
+        Listeners = seams.Listeners;
+        Scripts = seams.Scripts;
+        _settled.SetResult();
     }
 
     /// <summary>Raised when the running node learns that it has left the cluster, or was removed.</summary>

@@ -95,6 +95,28 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
     /// </summary>
     public static IterationEnd EndOfIteration => default;
 
+    /// <summary>Runs one iteration on the current thread, for a loop without sockets, such as the simulator's.</summary>
+    public static void RunIteration(Action takeSteps)
+    {
+        var afterIteration = new Queue<Action>();
+        try
+        {
+            _afterIteration = afterIteration;
+            takeSteps();
+            _afterIteration = null;
+            _endingActions = afterIteration;
+            while (afterIteration.TryDequeue(out var action))
+            {
+                action();
+            }
+        }
+        finally
+        {
+            _afterIteration = null;
+            _endingActions = null;
+        }
+    }
+
     /// <summary>Watches a socket that does not block, until <see cref="Forget"/>.</summary>
     /// <exception cref="IOException">The system has no room for another socket.</exception>
     public WatchedSocket Watch(Socket socket)

@@ -20,6 +20,9 @@ internal sealed class Connections(TimeProvider time)
     /// <summary>The keys that clients may have cached.</summary>
     public Tracker Tracker { get; init; } = new(static () => null);
 
+    /// <summary>The lists of jobs that can be used again. All connections share them, so that idle ones keep none.</summary>
+    public ConcurrentQueue<PipelinedJobs> SpareJobs { get; } = new();
+
     /// <summary>The number of open connections.</summary>
     public int Count => _open.Count;
 

@@ -44,8 +44,9 @@ internal sealed class IncomingRequests(
     /// only the end of its bytes shows that it has left. So its bytes are read ahead: after a while in the first case, at once in the
     /// second.
     /// </summary>
-    public async Task ReadAheadUntilAsync(Task earlier)
+    public async Task ReadAheadUntilAsync(Task requests)
     {
+        var earlier = FollowAsync(requests);
         var hasWaited = false;
         while (!earlier.IsCompleted)
         {
@@ -68,6 +69,9 @@ internal sealed class IncomingRequests(
         }
 
         await earlier;
+
+        // Given the caller's own task, WhenAny and WaitAsync would continue on the thread pool, outside the connection's context.
+        static async Task FollowAsync(Task task) => await task;
     }
 
     /// <summary>

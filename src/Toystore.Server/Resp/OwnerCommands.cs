@@ -103,7 +103,7 @@ internal sealed class OwnerCommands(ToystoreNode? node)
             var reply = Find(Job.CommandOf(request).IsWrite, out var problem) is { } commands
                 ? await commands.WaitAsync(
                     kept,
-                    Task.WhenAny(session.Ended, unblocking.Task),
+                    Task.WhenAny(session.Ended, UnblockedAsync()),
                     refusesStale: session.R is not null,
                     tracked?.Footprint,
                     tracked is null ? null : tracked.NoteRunning,
@@ -126,5 +126,8 @@ internal sealed class OwnerCommands(ToystoreNode? node)
             unblocking.TrySetResult(false);
             session.Blocked = null;
         }
+
+        // Given the source's own task, WhenAny would continue on the thread pool, outside the connection's context.
+        async Task UnblockedAsync() => await unblocking.Task;
     }
 }

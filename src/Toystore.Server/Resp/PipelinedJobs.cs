@@ -8,11 +8,10 @@ namespace Toystore.Server.Resp;
 /// Jobs that follow each other on a connection, and share one entry of its <see cref="ReplyQueue"/>. The reader adds to them while they are
 /// the last entry, and the <see cref="ReplyLoop"/> has not caught up with it.
 /// </summary>
-internal sealed class PipelinedJobs : JobList
+/// <param name="spares">The pool that the list returns to.</param>
+internal sealed class PipelinedJobs(ConcurrentQueue<PipelinedJobs> spares) : JobList
 {
     private const int SparesMax = 512;
-
-    private static readonly ConcurrentQueue<PipelinedJobs> Spares = new(); // a pool for all connections, so that idle ones keep none
 
     private readonly Lock _lock = new(); // guards the count, and the end of the adding
     private readonly PendingReply[] _requests = new PendingReply[JobsMax];
@@ -20,9 +19,9 @@ internal sealed class PipelinedJobs : JobList
     private int _count;
 
     /// <summary>Returns an empty list for a queue.</summary>
-    public static PipelinedJobs Rent(ReplyQueue queue)
+    public static PipelinedJobs Rent(ConcurrentQueue<PipelinedJobs> spares, ReplyQueue queue)
     {
-        var jobs = Spares.TryDequeue(out var spare) ? spare : new PipelinedJobs();
+        var jobs = spares.TryDequeue(out var spare) ? spare : new PipelinedJobs(spares);
         lock (jobs._lock)
         {
             jobs._count = 0;
@@ -61,9 +60,9 @@ internal sealed class PipelinedJobs : JobList
             _queue = null;
         }
 
-        if (Spares.Count < SparesMax)
+        if (spares.Count < SparesMax)
         {
-            Spares.Enqueue(this);
+            spares.Enqueue(this);
         }
 
         return false;

@@ -15,7 +15,7 @@ namespace Toystore.Server.Resp;
 /// Once a connection has <see cref="Subscriptions"/>, only the loop writes, and sends pushes between replies. Another client's
 /// <c>REDIRECT</c> can add them at any time, so a push then waits for the reader (<see cref="TakeOutput"/>).
 /// </remarks>
-internal sealed class ReplyQueue(RespSession session, IncomingRequests incoming, ReplyOutput output)
+internal sealed class ReplyQueue(RespSession session, Connections connections, IncomingRequests incoming, ReplyOutput output)
 {
     private const int UnderwayMax = OutgoingBatch.JobsAtMost; // so that one connection can fill a batch
 
@@ -66,7 +66,7 @@ internal sealed class ReplyQueue(RespSession session, IncomingRequests incoming,
             return isFull ? WaitForRoomAsync(queuing: default) : default;
         }
 
-        var jobs = PipelinedJobs.Rent(this);
+        var jobs = PipelinedJobs.Rent(connections.SpareJobs, this);
         jobs.TryAdd(this, pending, out number);
         Start(job, jobs, number);
         var queuing = AddAsync(new PendingReply(default) { Jobs = jobs });

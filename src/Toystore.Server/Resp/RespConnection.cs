@@ -57,7 +57,7 @@ internal sealed class RespConnection : IDisposable
         var runner = new RequestRunner(session, commands, connections, recorder, logger);
         var output = new ReplyOutput(pipe.Output, session, connections.Stats, runner, _closing, time);
         _incoming = new IncomingRequests(pipe.Input, bulkBytesMax, session, output, _closing, time);
-        _queue = new ReplyQueue(session, _incoming, output);
+        _queue = new ReplyQueue(session, connections, _incoming, output);
         _replies = new ReplyLoop(session, _queue, output, runner, _closing, rooms, time, logger);
         _order = new RequestOrder(session, _incoming, _queue, output);
         _plain = new PlainPipeline(session, commands, connections, batches, _order, runner, _queue, _replies, output, time);

@@ -102,12 +102,12 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
     public void End(CommandOp command, Reply? reply)
     {
         history.End(command);
-        command.MayBeStale = reply is Reply.Stale;
-        Take(command, reply is Reply.Stale(var answer) ? answer : reply);
+        Take(command, reply);
 
         // A node that dies cannot take back what it has sent on, and that is carried out until its deadline.
         command.OverAt = command.EndedAt + (command.Told == Told.Unknown ? (5 * Plan.Timeout) + TimeSpan.FromSeconds(0.2) : TimeSpan.Zero);
-        command.DotsUntil = command.Told == Told.Unknown ? UnixTime.From(history.Clocks.Latest + (command.OverAt - command.EndedAt)) : null;
+        var mayBeStoredLater = command.Told == Told.Unknown || cluster.WritesBehind;
+        command.DotsUntil = mayBeStoredLater ? UnixTime.From(history.Clocks.Latest + (command.OverAt - command.EndedAt)) : null;
         command.WasUndisturbed = IsUndisturbedSince(command) && command.EndedAt - command.BeganAt < Plan.Timeout / 4;
         command.Shown.ForEach(shown => Moved(command.Key, shown.Name)); // the move may be of the same round, and not answered yet
         if (command is { Kind: CommandKind.Move, Shown: [var (_, name)] } && Moved(command.Target, name) is { Adder: null } moved)
@@ -180,7 +180,7 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
 
     private static string TextOf(Reply reply) => Encoding.ASCII.GetString(((Reply.Bulk)reply).Bytes.Span);
 
-    private static void Take(CommandOp command, Reply? reply)
+    private void Take(CommandOp command, Reply? reply)
     {
         command.Problem = (reply as Reply.Error)?.Text;
         command.Told = reply switch
@@ -201,11 +201,10 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
             case Reply.Bulk:
                 command.Shown.Add((TextOf(reply), TextOf(reply)));
                 break;
-            case Reply.Map(var parts):
+            case Reply.Array(var parts) when command.Kind == CommandKind.Read && CollectionOf(command.Key)!.Type == KeyType.Hash:
                 command.Shown.AddRange(parts.Chunk(2).Select(static pair => (TextOf(pair[0]), TextOf(pair[1]))));
                 break;
-            case Reply.Set or Reply.Array when command.Kind == CommandKind.Read:
-                var names = (reply as Reply.Set)?.Items ?? ((Reply.Array)reply).Items;
+            case Reply.Array(var names) when command.Kind == CommandKind.Read:
                 command.Shown.AddRange(names.Select(static name => (TextOf(name), TextOf(name))));
                 break;
             case Reply.Array(var each) when command.Kind == CommandKind.AddTogether:
@@ -279,6 +278,11 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
             .SelectMany(static each => each.Value)
             .Where(command.MayHaveWritten)
             .ToList();
+        if (cluster.WritesBehind && written.Count == 0)
+        {
+            return QuorumsOf(command.Key).Strict.Writes; // a write that falls back on stand-ins is stored before it is acknowledged
+        }
+
         var own = command.Items.SelectMany(static item => item.Versions).ToList();
         var isBatched = own.Count > 0 && own.Count == command.Items.Count && own.TrueForAll(static version => version.Batch.Count > 1);
         var until = isBatched ? own.Max(static version => version.Batch[^1].Moment) : long.MaxValue; // a stand-in stores keys one by one

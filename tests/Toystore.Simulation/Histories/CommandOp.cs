@@ -78,7 +78,10 @@ internal sealed class CommandOp(int client, int node, Key key, CommandKind kind,
     /// <summary>The world's time after which nothing of it gets a dot any more; set when it ends.</summary>
     public TimeSpan OverAt { get; set; } = TimeSpan.MaxValue;
 
-    /// <summary>The highest reading that a dot of it can have, if its outcome is unknown: a slow disk may store that much later.</summary>
+    /// <summary>
+    /// The highest reading that a dot of it can have, if it may be stored much later: by a slow disk after an unknown outcome, or by
+    /// writing behind.
+    /// </summary>
     public UnixTime? DotsUntil { get; set; }
 
     /// <summary>The number of owners and stand-ins that had to store it.</summary>
@@ -90,7 +93,7 @@ internal sealed class CommandOp(int client, int node, Key key, CommandKind kind,
     /// <summary>True if nothing was wrong anywhere while it ran, so that it has seen all that a strict quorum had.</summary>
     public bool WasUndisturbed { get; set; }
 
-    /// <summary>True if its reply said that it had no quorum.</summary>
+    /// <summary>True if its node may have answered it without a quorum.</summary>
     public bool MayBeStale { get; set; }
 
     /// <summary>True for an atomic operation, which reads and writes with strict quorums.</summary>

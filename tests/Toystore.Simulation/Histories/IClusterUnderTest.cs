@@ -7,6 +7,7 @@ using Toystore.Node.Changes;
 using Toystore.Node.Membership;
 using Toystore.Node.Runtime;
 using Toystore.Simulation.Chances;
+using Toystore.Simulation.Redis;
 using Toystore.Simulation.Scheduling;
 using Toystore.Simulation.Traces;
 using Toystore.Simulation.Workloads;
@@ -61,6 +62,15 @@ internal interface IClusterUnderTest
     /// <summary>When a write counts as stored unless it says otherwise.</summary>
     WriteDurability Durability { get; }
 
+    /// <summary>
+    /// The longest time in which a healthy cluster brings an acknowledged write to the copies, unless it is a quorum request
+    /// (<see cref="WriteOp.IsQuorumRequest"/>). Zero if every write is there when it is acknowledged.
+    /// </summary>
+    TimeSpan WriteBehindMax => TimeSpan.Zero;
+
+    /// <summary>True if an acknowledged write may reach the copies later (<see cref="WriteBehindMax"/>).</summary>
+    bool WritesBehind => WriteBehindMax > TimeSpan.Zero;
+
     /// <summary>How far clocks may be apart before a reading is not adopted.</summary>
     TimeSpan ClockSkewMax { get; }
 
@@ -77,6 +87,9 @@ internal interface IClusterUnderTest
 
     /// <summary>True if a node takes requests.</summary>
     bool IsUp(int node);
+
+    /// <summary>True if a node takes the requests of Redis clients.</summary>
+    bool ServesRedis(int node) => IsUp(node);
 
     /// <summary>Returns how long a node's process has been paused between a time and now.</summary>
     TimeSpan PausedSince(int node, TimeSpan since) => TimeSpan.Zero;
@@ -149,8 +162,11 @@ internal interface IClusterUnderTest
     /// <summary>Has a node do something for a client; <paramref name="whenGone"/> if its process ends first.</summary>
     Task<T> AskAsync<T>(int node, Func<IToystore, ValueTask<T>> ask, T whenGone);
 
+    /// <summary>Returns a connection to a node's Redis port; null if the node is down or dies first, or the cluster is scripted.</summary>
+    Task<RedisConnection?> ConnectAsync(int node) => Task.FromResult<RedisConnection?>(null);
+
     /// <summary>
-    /// Runs a function with a node's whole engine, for calls outside <see cref="IToystore"/>. Returns at once in a scripted cluster.
+    /// Runs a function with a node's whole engine, for what only operators and other nodes do. Returns at once in a scripted cluster.
     /// </summary>
     Task<T> AskNodeAsync<T>(int node, Func<NodeEngine, ValueTask<T>> ask, T whenGone) => Task.FromResult(whenGone);
 }

@@ -49,6 +49,13 @@ internal sealed class WriteOp(int client, int node, Key key, string name) : Oper
     /// <summary>True if the policy of its key is to replace what is there.</summary>
     public bool IsOfReplacedKey { get; init; }
 
+    /// <summary>
+    /// True if it goes straight to the copies in any cluster: a write of a local key, or an unconditional one with its own W, with a
+    /// context, or under the policy <c>siblings</c>.
+    /// </summary>
+    public bool IsQuorumRequest =>
+        Group.IsLocal || (Options.Precondition is null && (Options.W is not null || Seen is not null || !(IsLastWrite || IsOfReplacedKey)));
+
     /// <summary>Owners that have to hold it.</summary>
     public int Needed { get; set; }
 

@@ -8,9 +8,6 @@ namespace Toystore.Simulation.Linearizability;
 /// <summary>A connection to a real server. Its methods block, and throw an <see cref="IOException"/> if it has broken.</summary>
 internal sealed class RedisWire : IDisposable
 {
-    private static readonly string[] Multi = ["MULTI"];
-    private static readonly string[] Exec = ["EXEC"];
-
     private readonly StreamReader _reader;
 
     private RedisWire(Socket socket) => _reader = new StreamReader(new NetworkStream(socket, ownsSocket: true));
@@ -34,7 +31,7 @@ internal sealed class RedisWire : IDisposable
     /// <summary>Sends a pipeline with one write.</summary>
     public void Send(IEnumerable<Call> pipeline)
     {
-        var commands = pipeline.SelectMany(static call => CommandsOf(call.Request));
+        var commands = pipeline.SelectMany(static call => call.Request.ToSend());
         var parts = commands.SelectMany(static words =>
             words.Select(static word => $"${word.Length}\r\n{word}\r\n").Prepend($"*{words.Length}\r\n")
         );
@@ -42,12 +39,9 @@ internal sealed class RedisWire : IDisposable
     }
 
     /// <summary>Returns the answer to the next call of the pipeline.</summary>
-    public Answer Receive(Call call) => CommandsOf(call.Request).Select(_ => Read()).ToList()[^1];
+    public Answer Receive(Call call) => call.Request.ToSend().Select(_ => Read()).ToList()[^1];
 
     public void Dispose() => _reader.Dispose();
-
-    private static IReadOnlyList<string[]> CommandsOf(Request request) =>
-        request.Form == RequestForm.Transaction ? [Multi, .. request.ToSend(), Exec] : request.ToSend();
 
     private Answer Read() =>
         ReadLine() switch

@@ -58,12 +58,13 @@ internal sealed record Request(RequestForm Form, IReadOnlyList<RedisCommand> Com
         return new Request(form, [.. commands.Split("; ").Select(static command => new RedisCommand(command.Split(' ')))]);
     }
 
-    /// <summary>Returns the words of the commands to send. The caller puts a transaction between <c>MULTI</c> and <c>EXEC</c>.</summary>
+    /// <summary>Returns the words of the commands to send. The reply to the last one is the answer.</summary>
     public IReadOnlyList<string[]> ToSend()
     {
         if (Form != RequestForm.Script)
         {
-            return [.. Commands.Select(static command => command.Words)];
+            var commands = Commands.Select(static command => command.Words);
+            return Form == RequestForm.Transaction ? [["MULTI"], .. commands, ["EXEC"]] : [.. commands];
         }
 
         var arguments = Commands.SelectMany(static command => command.Words.Prepend(TextOf(command.Words.Length)));

@@ -12,9 +12,13 @@ internal sealed class MutatedTree : IDisposable
         "src/Toystore.Abstractions",
         "src/Toystore.Commands",
         "src/Toystore.Core",
+        "src/Toystore.Queues",
         "src/Toystore.Storage",
         "src/Toystore.Node",
+        "src/Toystore.Server",
+        "src/Toystore.Testing",
         "tests/Toystore.Simulation",
+        "tests/Toystore.Simulation.Resp",
     ];
     private static readonly string[] Files =
     [

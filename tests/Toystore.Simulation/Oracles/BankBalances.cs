@@ -77,22 +77,20 @@ internal sealed class BankBalances(IClusterUnderTest cluster) : IOracle
             return;
         }
 
-        var read = BankClient.Strictly(
-            Enumerable
-                .Range(0, plan.Accounts)
-                .SelectMany(account =>
-                    (Words[])
-                        [
-                            Words.Of("hgetall", plan.LedgerOf(account)),
-                            Words.Of("get", plan.TicketsOf(account)),
-                            Words.Of("lrange", plan.CoinsOf(account), 0, -1),
-                        ]
-                )
-        );
+        var reads = Enumerable
+            .Range(0, plan.Accounts)
+            .SelectMany(account =>
+                (Words[])
+                    [
+                        Words.Of("hgetall", plan.LedgerOf(account)),
+                        Words.Of("get", plan.TicketsOf(account)),
+                        Words.Of("lrange", plan.CoinsOf(account), 0, -1),
+                    ]
+            );
         var until = cluster.Loop.Now + Convergence.Bound.Ticks;
         for (var node = 0; ; node = (node + 1) % cluster.Nodes)
         {
-            var reply = await BankClient.AskAsync(cluster, node, read);
+            var reply = await BankClient.ReadAtomicallyAsync(cluster, plan, node, reads);
             if (reply is Reply.Array(var all))
             {
                 Check([.. all.Chunk(3)]);
@@ -117,8 +115,8 @@ internal sealed class BankBalances(IClusterUnderTest cluster) : IOracle
     private void Check(Reply[][] accounts)
     {
         var ledgers = Array.ConvertAll(accounts, static account =>
-            ((Reply.Map)account[0])
-                .KeysAndValues.Chunk(2)
+            ((Reply.Array)account[0])
+                .Items.Chunk(2)
                 .ToDictionary(static pair => TextIn(pair[0]), static pair => BankClient.NumberIn(pair[1]))
         );
         if (ledgers.Sum(static ledger => ledger.GetValueOrDefault("balance")) is not 0 and var total)

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Toystore.Core;
-using Toystore.Core.Placement;
 using Toystore.Node.Collections;
+using Toystore.Simulation.Ballots;
 using Toystore.Simulation.Histories;
 using Toystore.Simulation.Workloads;
 using Toystore.Simulation.Worlds;
@@ -75,13 +75,13 @@ internal sealed class CollectionsAgree(IClusterUnderTest cluster, History histor
     }
 
     private bool HasOpenVote(Key key) =>
-        history.Ledger.OwnersOf(key).Any(owner => cluster.EngineOf(owner)?.Votes.VoteOf(Slot.Of(key)).Open is not null);
+        history.Ledger.OwnersOf(key).Any(owner => BallotEngine.HasOpenVote(cluster, owner, key));
 
     // Returns a failure that may pass. Answers that differ are reported at once.
     private async Task<string?> ProblemAsync(CollectionClient reader, SharedCollection collection)
     {
         var reads = new List<CommandOp>();
-        foreach (var node in Enumerable.Range(0, cluster.Nodes).Where(cluster.IsUp))
+        foreach (var node in Enumerable.Range(0, cluster.Nodes).Where(cluster.ServesRedis))
         {
             reads.Add(await reader.ReadAsync(collection, node));
             if (reads[^1].Told != Told.Done && reads[^1].Problem?.StartsWith("WRONGTYPE", StringComparison.Ordinal) != true)

@@ -7,7 +7,8 @@ namespace Toystore.Simulation.Oracles;
 
 /// <summary>
 /// Promise 1, at the time of the acknowledgement: the reported number of members hold the write or a successor, synced if that was
-/// requested. They are owners, or stand-ins for one owner each. A disk that lost the write during the request still counts.
+/// requested. They are owners, or stand-ins for one owner each. A disk that lost the write during the request still counts. A write that may be
+/// written behind is judged by the reads that follow it, and by the final copies.
 /// </summary>
 internal sealed class DurableWhenTold(IClusterUnderTest cluster, History history) : IOracle
 {
@@ -17,6 +18,11 @@ internal sealed class DurableWhenTold(IClusterUnderTest cluster, History history
             operation is not WriteOp { Outcome: WriteOutcome.Done done } write
             || write is { Dots.Count: 0, SeesForItself: true, IsDelete: true }
         ) // a delete that found nothing leaves nothing
+        {
+            return;
+        }
+
+        if (cluster.WritesBehind && !write.IsQuorumRequest && done.StandIns == 0)
         {
             return;
         }

@@ -162,6 +162,11 @@ internal sealed class OracleSet
     /// <summary>The end of a run: everything works again, all nodes are up, and all clients have finished.</summary>
     public async Task EndAsync()
     {
+        if (_cluster.WritesBehind)
+        {
+            await _cluster.Loop.PassAsync(_cluster.WriteBehindMax); // until then, copies that agree need not be the final ones
+        }
+
         foreach (var oracle in _oracles)
         {
             await oracle.RepairedAsync();

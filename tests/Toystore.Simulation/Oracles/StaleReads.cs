@@ -11,20 +11,25 @@ namespace Toystore.Simulation.Oracles;
 /// </summary>
 internal sealed class StaleReads(IClusterUnderTest cluster) : IOracle
 {
+    /// <summary>
+    /// True if a stale answer to a Redis client's read would be allowed. Such an answer has no mark, so where it is not allowed, the other
+    /// oracles hold it to all that a quorum promises.
+    /// </summary>
+    public static bool MayAnswer(IClusterUnderTest cluster, bool isFound, Group group = default) =>
+        cluster is { AllowsStaleReads: true, HasSlowNodes: false } && (isFound || (cluster.Regions is not null && !group.IsLocal));
+
     public void Ended(Operation operation)
     {
         var problem = operation switch
         {
-            not (ReadOp { Outcome.MayBeStale: true } or CommandOp { MayBeStale: true }) => null,
+            not ReadOp { Outcome.MayBeStale: true } => null,
             _ when cluster.HasSlowNodes => "its majority was only slow",
             ReadOp { Options: { Sloppy: not false, R: 1 } } when MayHaveFallenBack(operation) => null,
             ReadOp { Options: { Sloppy: not false, R: 1 }, Outcome: ReadOutcome.NotFound } => null,
             _ when !cluster.AllowsStaleReads => "the setting is off",
             ReadOp { Options: { Sloppy: false } or { R: not null } } => "it asked for a quorum",
-            CommandOp { Kind: not CommandKind.Read } => "it is no plain read",
             _ when MayHaveFallenBack(operation) => null,
-            ReadOp { Outcome: ReadOutcome.NotFound } or CommandOp { Told: Told.Done, Shown.Count: 0, Number: 0 } =>
-                "it says that the key does not exist",
+            ReadOp { Outcome: ReadOutcome.NotFound } => "it says that the key does not exist",
             _ => null,
         };
         if (problem is not null)

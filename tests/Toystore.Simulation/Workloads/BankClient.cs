@@ -2,10 +2,10 @@ using System.Globalization;
 using System.Text;
 using Toystore.Commands;
 using Toystore.Core.Placement;
-using Toystore.Node.Jobs;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Histories;
 using Toystore.Simulation.Oracles;
+using Toystore.Simulation.Redis;
 using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Workloads;
@@ -13,6 +13,8 @@ namespace Toystore.Simulation.Workloads;
 /// <summary>A client that moves amounts and coins between accounts in different slots, and draws numbers from them.</summary>
 internal sealed class BankClient(World world, BankPlan plan, string name, Chance chance)
 {
+    private const int WatchesMax = 3; // a new leader counts every watched key as changed
+
     private const string Transfer = """
         local k = #KEYS == 4 and KEYS or {ARGV[3], ARGV[4], ARGV[5], ARGV[6]}
         redis.call('hincrby', k[1], 'balance', -ARGV[2])
@@ -28,13 +30,34 @@ internal sealed class BankClient(World world, BankPlan plan, string name, Chance
 
     private BankBalances Bank => world.Oracles.Bank;
 
-    /// <summary>Runs a job at a node.</summary>
-    public static Task<Reply> AskAsync(IClusterUnderTest cluster, int node, Job job) =>
-        cluster.AskNodeAsync(node, engine => new RedisSession(cluster, node).RunAsync(engine, job), Gone);
+    /// <summary>Sends requests together, and returns the reply to the last one.</summary>
+    public static async Task<Reply> AskAsync(IClusterUnderTest cluster, int node, params IReadOnlyList<Words> requests) =>
+        await cluster.AskRedisAsync(node, requests) ?? Gone;
 
-    /// <summary>Returns a transaction that is refused without a leader, since it would otherwise be split by slot.</summary>
-    public static Job Strictly(IEnumerable<Words> commands) =>
-        new([.. commands.Select(static command => command.Kept())]) { IsTransaction = true, IsStrict = true };
+    /// <summary>
+    /// Runs reads as one atomic operation. Without a leader, a transaction of reads alone would be split by slot, so this one watches a key
+    /// that nobody writes.
+    /// </summary>
+    public static async Task<Reply> ReadAtomicallyAsync(IClusterUnderTest cluster, BankPlan plan, int node, IEnumerable<Words> reads)
+    {
+        using var connection = await cluster.ConnectAsync(node);
+        Words[] requests = [Words.Of("watch", plan.Unwritten), .. RedisConnection.Transaction(reads)];
+        for (var tries = 0; connection is not null && tries < WatchesMax; tries++)
+        {
+            var replies = await Task.WhenAll(connection.Send(requests));
+            if (replies[^1] is not Reply.NullArray)
+            {
+                return replies[^1] ?? Gone;
+            }
+
+            if (replies[0] is Reply.Error refusal)
+            {
+                return refusal;
+            }
+        }
+
+        return connection is null ? Gone : Errors.Of(ErrorCause.Transient, "the watched key seems to change all the time");
+    }
 
     /// <summary>Returns the number in a reply; 0 for a null.</summary>
     public static long NumberIn(Reply reply) =>
@@ -70,14 +93,12 @@ internal sealed class BankClient(World world, BankPlan plan, string name, Chance
         {
             await world.Loop.PassAsync(chance.Exponential(plan.Pause));
             var node = chance.Next(world.Nodes.Count);
-            if (world.IsUp(node))
+            if (world.ServesRedis(node))
             {
                 await AskAsync(node, chance.Next(plan.Accounts), chance.Pick(plan.Kinds));
             }
         }
     }
-
-    private static Job JobOf(Words command) => new([command.Kept()]);
 
     private static Told ToldBy(Reply reply) =>
         reply is not Reply.Error ? Told.Done
@@ -100,7 +121,7 @@ internal sealed class BankClient(World world, BankPlan plan, string name, Chance
             return;
         }
 
-        var reply = await AskAsync(world, node, JobOf(request));
+        var reply = await (request.Kind == BankKind.Audit ? AuditAsync(node) : AskAsync(world, node, WordsOf(request)));
         request.Told = ToldBy(reply);
         request.Detail = (reply as Reply.Error)?.Text;
         if (request.Told != Told.Done)
@@ -126,34 +147,37 @@ internal sealed class BankClient(World world, BankPlan plan, string name, Chance
         }
     }
 
-    private Job JobOf(BankRequest request)
+    private Task<Reply> AuditAsync(int node)
+    {
+        var accounts = Enumerable.Range(0, plan.Accounts);
+        var balances = accounts.Select(account => Words.Of("hget", plan.LedgerOf(account), "balance"));
+        var tickets = accounts.Select(account => Words.Of("get", plan.TicketsOf(account)));
+        return ReadAtomicallyAsync(world, plan, node, balances.Concat(tickets));
+    }
+
+    private Words[] WordsOf(BankRequest request)
     {
         var id = request.Id;
         var amount = chance.Next(1, 100);
-        var accounts = Enumerable.Range(0, plan.Accounts);
         var from = plan.LedgerOf(request.From);
         var to = plan.LedgerOf(request.To);
         var one = plan.TicketsOf(request.From);
         var other = plan.TicketsOf(request.To);
         return request.Kind switch
         {
-            BankKind.Script => JobOf(Words.Of("eval", Transfer, 4, from, to, one, other, id, amount)),
-            BankKind.HiddenScript => JobOf(Words.Of("eval", Transfer, 1, from, id, amount, from, to, one, other)),
-            BankKind.Transaction => Strictly([
+            BankKind.Script => [Words.Of("eval", Transfer, 4, from, to, one, other, id, amount)],
+            BankKind.HiddenScript => [Words.Of("eval", Transfer, 1, from, id, amount, from, to, one, other)],
+            BankKind.Transaction => RedisConnection.Transaction(
                 Words.Of("hincrby", from, "balance", -amount),
                 Words.Of("hincrby", from, id, 1),
                 Words.Of("hincrby", to, "balance", amount),
                 Words.Of("hincrby", to, id, 1),
                 Words.Of("incr", one),
-                Words.Of("incr", other),
-            ]),
-            BankKind.Audit => Strictly([
-                .. accounts.Select(account => Words.Of("hget", plan.LedgerOf(account), "balance")),
-                .. accounts.Select(account => Words.Of("get", plan.TicketsOf(account))),
-            ]),
-            BankKind.Increment => JobOf(Words.Of("incr", one)),
-            BankKind.Mint => JobOf(Words.Of("eval", "return redis.call('rpush', KEYS[1], ARGV[1])", 1, plan.CoinsOf(request.From), id)),
-            _ => JobOf(Words.Of("lmove", plan.CoinsOf(request.From), plan.CoinsOf(request.To), "left", "right")),
+                Words.Of("incr", other)
+            ),
+            BankKind.Increment => [Words.Of("incr", one)],
+            BankKind.Mint => [Words.Of("eval", "return redis.call('rpush', KEYS[1], ARGV[1])", 1, plan.CoinsOf(request.From), id)],
+            _ => [Words.Of("lmove", plan.CoinsOf(request.From), plan.CoinsOf(request.To), "left", "right")],
         };
     }
 

@@ -1,6 +1,4 @@
 using Toystore.Core;
-using Toystore.Core.Placement;
-using Toystore.Node.Voting;
 
 namespace Toystore.Simulation.Workloads;
 
@@ -31,18 +29,8 @@ internal sealed record BankPlan
     /// <summary>True if a <see cref="NoteClient"/> runs beside each client.</summary>
     public bool HasNotes { get; init; }
 
-    /// <summary>
-    /// The nodes' settings for getting ballots ahead. In half of the banks, one or two new slots make a node get those of all accounts.
-    /// </summary>
-    public BallotsAheadOptions BallotsAhead =>
-        Salt % 2 == 0
-            ? new BallotsAheadOptions()
-            : new BallotsAheadOptions
-            {
-                Threshold = Salt % 4 == 1 ? 1 : 2,
-                SlotsAtOnce = 2,
-                Slots = [.. Enumerable.Range(0, Slots).Select(account => Slot.Of(LedgerOf(account))).Distinct()],
-            };
+    /// <summary>A key in the first account's slot that never exists.</summary>
+    public Key Unwritten => KeyOf(0, "unwritten");
 
     /// <summary>Returns the hash with an account's balance, and a field for each transfer that it has had.</summary>
     public Key LedgerOf(int account) => KeyOf(account, "ledger");

@@ -1,9 +1,9 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Node.Jobs;
 using Toystore.Node.Peers;
 using Toystore.Simulation.Faults;
+using Toystore.Simulation.Redis;
 using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Workloads;
@@ -96,8 +96,7 @@ internal sealed class CleanCut(World world, FaultDriver faults, int side)
     // Returns null if a command has the expected reply, and otherwise its reply.
     private async Task<string?> RunAsync(int node, Words command, Reply expected)
     {
-        var job = new Job([command.Kept()]);
-        var reply = await world.AskNodeAsync<Reply?>(node, async engine => await engine.Commands.RunAsync(job), null);
+        var reply = await world.AskRedisAsync(node, command);
         return reply == expected ? null : $"{reply}";
     }
 

@@ -3,9 +3,10 @@ using System.Text;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Node.Jobs;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Histories;
+using Toystore.Simulation.Oracles;
+using Toystore.Simulation.Redis;
 
 namespace Toystore.Simulation.Workloads;
 
@@ -29,12 +30,12 @@ internal sealed class CollectionClient(int client, IClusterUnderTest cluster, Co
         while (cluster.Loop.Now < until)
         {
             await cluster.Loop.PassAsync(chance.Exponential(Plan.Pause));
-            if (!(chance.Hits(0.6) && cluster.IsUp(_node)))
+            if (!(chance.Hits(0.6) && cluster.ServesRedis(_node)))
             {
                 _node = chance.Next(cluster.Nodes);
             }
 
-            if (cluster.IsUp(_node))
+            if (cluster.ServesRedis(_node))
             {
                 var kind = chance.Pick(kinds);
                 await SendAsync(kind, chance.Pick(Plan.Keys.Where(collection => Suits(kind, collection)).ToList()));
@@ -69,8 +70,8 @@ internal sealed class CollectionClient(int client, IClusterUnderTest cluster, Co
             _ => !collection.IsCounter,
         };
 
-    private static string TextOf(Job job) =>
-        string.Join("; ", job.Commands.Select(words => string.Join(" ", words.All.Select(word => Encoding.ASCII.GetString(word.Span)))));
+    private static string TextOf(params IEnumerable<Words> commands) =>
+        string.Join("; ", commands.Select(words => string.Join(" ", words.Kept().All.Select(word => Encoding.ASCII.GetString(word.Span)))));
 
     private Task SendAsync(CommandKind kind, SharedCollection collection)
     {
@@ -96,15 +97,15 @@ internal sealed class CollectionClient(int client, IClusterUnderTest cluster, Co
     private Task<CommandOp> AddAsync(SharedCollection collection)
     {
         var items = Enumerable.Range(0, chance.Pick([1, 1, 1, 2, 4])).Select(index => NewItem(collection, mayRepeat: index == 0)).ToList();
-        return SendAsync(CommandKind.Add, collection.Key, new Job([ToAdd(collection, items)]), items);
+        return SendAsync(CommandKind.Add, collection.Key, [ToAdd(collection, items)], items);
     }
 
     private Task<CommandOp> AddTogetherAsync(SharedCollection first)
     {
         var second = chance.Pick(Plan.Keys.Where(other => !other.IsCounter && Slot.Of(other.Key) == Slot.Of(first.Key)).ToList());
         List<Item> items = [NewItem(first, mayRepeat: false), NewItem(second, mayRepeat: false)];
-        var job = new Job([ToAdd(first, items[..1]), ToAdd(second, items[1..])]) { IsTransaction = true };
-        return SendAsync(CommandKind.AddTogether, first.Key, job, items);
+        var transaction = RedisConnection.Transaction(ToAdd(first, items[..1]), ToAdd(second, items[1..]));
+        return SendAsync(CommandKind.AddTogether, first.Key, transaction, items);
     }
 
     private Task RemoveAsync(SharedCollection collection)
@@ -120,35 +121,37 @@ internal sealed class CollectionClient(int client, IClusterUnderTest cluster, Co
             KeyType.Hash => Words.Of("hdel", collection.Key, field),
             _ => Words.Of("lrem", collection.Key, 0, field),
         };
-        var job = new Job([words.Kept()]);
-        return SendAsync(new CommandOp(client, _node, collection.Key, CommandKind.Remove, TextOf(job)) { Field = field }, job);
+        return SendAsync(new CommandOp(client, _node, collection.Key, CommandKind.Remove, TextOf(words)) { Field = field }, [words]);
     }
 
     private Task<CommandOp> ChangeTypeAsync(Key key)
     {
-        var job = new Job([Words.Of("del", key).Kept(), Words.Of("zadd", key, 2, "other").Kept()]) { IsTransaction = true };
-        return SendAsync(new CommandOp(client, _node, key, CommandKind.Delete, TextOf(job)) { ChangesType = true }, job);
+        var transaction = RedisConnection.Transaction(Words.Of("del", key), Words.Of("zadd", key, 2, "other"));
+        return SendAsync(new CommandOp(client, _node, key, CommandKind.Delete, TextOf(transaction)) { ChangesType = true }, transaction);
     }
 
     private async Task IncrementWatchedAsync(Key key)
     {
-        if (
-            await AskAsync(new Job([Words.Of(NodeCommands.Version, key).Kept()])) is not Reply.Integer(var version)
-            || await AskAsync(new Job([Words.Of("hget", key, CommandHistory.CounterField).Kept()]) { IsStrict = true }) is not { } found
-            || found is Reply.Error
-            || !cluster.IsUp(_node)
-        )
+        using var connection = await cluster.ConnectAsync(_node);
+        if (connection is null)
         {
             return;
         }
 
-        var next = 1 + (found is Reply.Bulk(var bytes) ? long.Parse(bytes.Span, CultureInfo.InvariantCulture) : 0);
-        var job = new Job([Words.Of("hset", key, CommandHistory.CounterField, next).Kept()])
+        var found = await connection.AskAsync(Words.Of("watch", key)) is Reply.Simple
+            ? await connection.AskAsync(Words.Of("hget", key, CommandHistory.CounterField))
+            : null;
+        if (found is null or Reply.Error)
         {
-            IsTransaction = true,
-            Watched = [(key, version)],
-        };
-        await SendAsync(new CommandOp(client, _node, key, CommandKind.WatchedIncrement, $"watched {TextOf(job)}") { Number = next }, job);
+            await connection.AskAsync(Words.Of("unwatch"));
+            return;
+        }
+
+        var next = 1 + (found is Reply.Bulk(var bytes) ? long.Parse(bytes.Span, CultureInfo.InvariantCulture) : 0);
+        var set = Words.Of("hset", key, CommandHistory.CounterField, next);
+        var command = new CommandOp(client, _node, key, CommandKind.WatchedIncrement, $"watched {TextOf(set)}") { Number = next };
+        history.Begin(command);
+        history.End(command, await connection.AskAsync(RedisConnection.Transaction(set)));
     }
 
     private async Task WritePlainAsync(CommandKind kind, Key key)
@@ -188,40 +191,43 @@ internal sealed class CollectionClient(int client, IClusterUnderTest cluster, Co
     private string? RecentField(SharedCollection collection) =>
         history.ItemsOf(collection.Key) is { Count: > 0 } items ? items[^chance.Next(1, Math.Min(items.Count, 6) + 1)].Field : null;
 
-    private WordList ToAdd(SharedCollection collection, List<Item> items) =>
-        (
+    private Words ToAdd(SharedCollection collection, List<Item> items) =>
             collection.Type switch
             {
                 KeyType.Set => Words.Of(["sadd", collection.Key, .. items.Select(static item => item.Name)]),
                 KeyType.Hash => Words.Of(["hset", collection.Key, .. items.SelectMany(static item => (string[])[item.Field, item.Name])]),
                 _ => Words.Of([chance.Pick(["lpush", "rpush"]), collection.Key, .. items.Select(static item => item.Name)]),
-            }
-        ).Kept();
+            };
 
-    private Task<CommandOp> SendAsync(CommandKind kind, Key key, Words words) => SendAsync(kind, key, new Job([words.Kept()]), []);
+    private Task<CommandOp> SendAsync(CommandKind kind, Key key, Words words) => SendAsync(kind, key, [words], []);
 
-    private Task<CommandOp> SendAsync(CommandKind kind, Key key, Job job, List<Item> items)
+    private Task<CommandOp> SendAsync(CommandKind kind, Key key, Words[] requests, List<Item> items)
     {
-        var command = new CommandOp(client, _node, key, kind, TextOf(job))
+        var command = new CommandOp(client, _node, key, kind, TextOf(requests))
         {
             Target = kind == CommandKind.Move ? CollectionPlan.MovedTo : default,
         };
         command.Items.AddRange(items);
-        return SendAsync(command, job);
+        return SendAsync(command, requests);
     }
 
-    private async Task<CommandOp> SendAsync(CommandOp command, Job job)
+    private async Task<CommandOp> SendAsync(CommandOp command, Words[] requests)
     {
-        if (client == Operation.LastReader)
+        using var connection = await cluster.ConnectAsync(_node);
+        var before = connection?.Degraded;
+        history.Begin(command);
+        var reply = connection is null ? null : await connection.AskAsync(requests);
+        command.MayBeStale =
+            command.Kind == CommandKind.Read
+            && reply is Reply.Array(var shown)
+            && connection!.Degraded.StaleReads != before!.Value.StaleReads
+            && StaleReads.MayAnswer(cluster, isFound: shown.Count > 0);
+        if (command.MayBeStale && client == Operation.LastReader)
         {
-            job = job with { RefusesStale = true };
+            reply = Errors.Of(ErrorCause.Transient, "the answer may be stale");
         }
 
-        history.Begin(command);
-        history.End(command, await AskAsync(job));
+        history.End(command, reply);
         return command;
     }
-
-    private Task<Reply?> AskAsync(Job job) =>
-        cluster.AskNodeAsync<Reply?>(_node, async engine => await new RedisSession(cluster, _node).RunAsync(engine, job), null);
 }

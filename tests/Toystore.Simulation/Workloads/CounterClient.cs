@@ -2,14 +2,13 @@ using System.Globalization;
 using System.Text;
 using Toystore.Commands;
 using Toystore.Core.Placement;
-using Toystore.Node;
-using Toystore.Node.Jobs;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Histories;
+using Toystore.Simulation.Redis;
 
 namespace Toystore.Simulation.Workloads;
 
-/// <summary>A client of counters that merge: it sends one request at a time, through any node, as the Redis door would.</summary>
+/// <summary>A client of counters that merge: it sends one request at a time, through any node, over Redis or <see cref="IToystore"/>.</summary>
 internal sealed class CounterClient(int client, IClusterUnderTest cluster, CounterHistory history, Chance chance)
 {
     private static readonly ReadOptions Reading = new() { Policy = ConflictPolicy.LastWriteWins, OmitsContext = true };
@@ -48,7 +47,9 @@ internal sealed class CounterClient(int client, IClusterUnderTest cluster, Count
             }
             : new CountOp(client, node, counter.Key, kind);
         history.Begin(counter, request);
-        var outcome = await cluster.AskNodeAsync<object?>(node, async engine => await AskAsync(engine, request), null);
+        var outcome = RedisFormOf(request) is { } words
+            ? await cluster.AskRedisAsync(node, words)
+            : await cluster.AskAsync<object?>(node, async store => await AskAsync(store, request), null);
         (request.Told, request.Number, request.Problem) = outcome switch
         {
             ReadOutcome.Found found => (Told.Done, SharedCounter.NumberIn(found.Values[^1]), null),
@@ -56,6 +57,7 @@ internal sealed class CounterClient(int client, IClusterUnderTest cluster, Count
             WriteOutcome.Done done => (Told.Done, SharedCounter.NumberIn(done.Update?.Value), null),
             Reply.Array([Reply.Integer(var sum)]) => (Told.Done, sum, null),
             Reply.Integer(var sum) => (Told.Done, sum, null),
+            Reply.Simple => (Told.Done, null, null),
             Reply.Error(var text) => (text.StartsWith("UNKNOWN", StringComparison.Ordinal) ? Told.Unknown : Told.NotDone, null, text),
             null or WriteOutcome.Unknown => (Told.Unknown, null, outcome?.ToString()),
             _ => (Told.NotDone, default(long?), outcome.ToString()),
@@ -65,24 +67,26 @@ internal sealed class CounterClient(int client, IClusterUnderTest cluster, Count
         return request;
     }
 
-    private async Task<object> AskAsync(NodeEngine engine, CountOp request)
+    // Returns null for a request that goes through IToystore.
+    private Words[]? RedisFormOf(CountOp request) =>
+        request.Kind switch
+        {
+            CountKind.Add when request.Place % 3 == 0 && chance.Hits(0.8) => [Words.Of("incrby", request.Key, request.Amount)],
+            CountKind.AddInTransaction => RedisConnection.Transaction(Words.Of("incrby", request.Key, request.Amount)),
+            CountKind.Set when chance.Hits(0.35) => [Words.Of("set", request.Key, request.Amount)],
+            _ => null,
+        };
+
+    private async Task<object> AskAsync(IToystore store, CountOp request)
     {
-        var store = engine.Store;
         var key = request.Key;
         var end = cluster.WallClock(request.Node) + chance.Between(TimeSpan.FromMilliseconds(50), Plan.LifeMax);
         return request.Kind switch
         {
             CountKind.Read => await store.GetAsync(key, Reading),
             CountKind.Add when chance.Hits(0.2) => await store.UpdateAsync(key, new Update.AddFraction(request.Amount), Writing),
-            CountKind.Add when request.Place % 3 == 0 => await new RedisSession(cluster, request.Node).RunAsync(
-                engine,
-                new Job([Words.Of("incrby", key, request.Amount).Kept()])
-            ),
             CountKind.Add or CountKind.AddNothing => await store.UpdateAsync(key, new Update.Add(request.Amount), Writing),
-            CountKind.AddInTransaction => await engine.Commands.RunAsync(
-                new Job([Words.Of("incrby", key, request.Amount).Kept()]) { IsTransaction = true }
-            ),
-            CountKind.Set => await SetAsync(engine, request),
+            CountKind.Set => await SetAsync(store, request),
             CountKind.Delete when chance.Hits(0.3) => await store.UpdateAsync(key, new Update.Swap(null), Writing),
             CountKind.Delete => await store.DeleteAsync(key, Writing),
             CountKind.Expire => await store.UpdateAsync(key, new Update.Expire(chance.Hits(0.2) ? null : end), Writing),
@@ -90,20 +94,17 @@ internal sealed class CounterClient(int client, IClusterUnderTest cluster, Count
         };
     }
 
-    private async Task<WriteOutcome> SetAsync(NodeEngine engine, CountOp request)
+    private async Task<WriteOutcome> SetAsync(IToystore store, CountOp request)
     {
         var key = request.Key;
         var value = new Value(Encoding.ASCII.GetBytes(request.Amount.ToString(CultureInfo.InvariantCulture)));
-        if (chance.Hits(0.3))
+        if (chance.Hits(0.45))
         {
             return chance.Hits(0.5)
-                ? await engine.Store.UpdateAsync(key, new Update.Swap(value), Writing)
-                : await engine.Store.PutAsync(key, value, Writing with { Precondition = new Precondition.Present() });
+                ? await store.UpdateAsync(key, new Update.Swap(value), Writing)
+                : await store.PutAsync(key, value, Writing with { Precondition = new Precondition.Present() });
         }
 
-        var batch = engine.BatchAfter(null);
-        var isTaken = chance.Hits(0.5) && batch.TryWrite(key, value.Bytes);
-        await batch.EndAsync();
-        return (isTaken ? batch.AttemptOf(0).Outcome : null) ?? await engine.Store.PutAsync(key, value, Writing);
+        return await store.PutAsync(key, value, Writing);
     }
 }

@@ -1,8 +1,10 @@
+using System.Text;
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node;
 using Toystore.Node.Watching;
+using Toystore.Simulation.Ballots;
 using Toystore.Simulation.Chances;
+using Toystore.Simulation.Redis;
 using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Workloads;
@@ -16,6 +18,7 @@ internal sealed class ExpiryClient(World world)
     /// <summary>The beginning of its keys.</summary>
     public const string Prefix = "timer:";
 
+    private const int Database = 1; // keeps the keys out of the listings that other clients check
     private const int KeysMax = 30; // during the faults
 
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
@@ -25,8 +28,6 @@ internal sealed class ExpiryClient(World world)
     private readonly Chance _chance = world.For("expiries");
     private Subscriber? _subscriber;
     private bool _isOver;
-
-    private long Recoveries => world.Nodes.Sum(static node => node.Engine?.Recoveries ?? 0);
 
     /// <summary>Writes until a tick of the loop, and listens until <see cref="EndAsync"/> has ended.</summary>
     public Task RunAsync(long until) => Task.WhenAll(ListenAsync(), WriteAsync(until));
@@ -47,37 +48,38 @@ internal sealed class ExpiryClient(World world)
         _isOver = true;
     }
 
-    // Another database keeps the keys out of the listings that other clients check.
-    private static Key KeyOf(string name) => Key.From(Databases.Join(1, ((Key)$"{Prefix}{name}").Memory));
+    private static Key KeyOf(string name) => (Key)$"{Prefix}{name}";
 
     private async Task ListenAsync()
     {
         while (!_isOver)
         {
-            var node = _chance.Pick(world.Nodes);
-            await world.AskNodeAsync(node.Index, engine => SubscribeAsync(engine, node), whenGone: false);
+            await SubscribeAsync(_chance.Pick(world.Nodes));
             _subscriber = null;
             await world.Loop.PassAsync(Step);
         }
     }
 
-    private async ValueTask<bool> SubscribeAsync(NodeEngine engine, SimulatedNode node)
+    // The connection is not given back, since it takes no other commands.
+    private async Task SubscribeAsync(SimulatedNode node)
     {
-        if (engine.Feed.IsStopped)
+        if (await node.ConnectAsync() is not { } connection)
         {
-            return false;
+            return;
         }
 
         var subscriber = new Subscriber(world, node);
-        await engine.Feed.AddAsync(subscriber);
-        _subscriber = subscriber;
-        while (!_isOver && !engine.Feed.IsStopped)
+        connection.Pushed = subscriber.Take;
+        if (await connection.AskAsync(Words.Of("psubscribe", $"__keyevent@{Database}__:*expired")) is not Reply.Array)
         {
-            await Task.Delay(Step, node.Clock);
+            return;
         }
 
-        engine.Feed.Remove(subscriber);
-        return true;
+        _subscriber = subscriber;
+        while (!_isOver && !connection.IsBroken && node.IsUp)
+        {
+            await world.Loop.PassAsync(Step);
+        }
     }
 
     private async Task WriteAsync(long until)
@@ -105,7 +107,7 @@ internal sealed class ExpiryClient(World world)
             return;
         }
 
-        var recoveries = Recoveries;
+        var recoveries = BallotEngine.CountRecoveries(world);
         while (world.Nodes.Exists(each => each.Clock.GetUtcNow() <= end))
         {
             await world.Loop.PassAsync(Step / 10);
@@ -122,7 +124,7 @@ internal sealed class ExpiryClient(World world)
         Expect(hasKey, key);
 
         // Even without a fault, a short timeout may interrupt the round that removes the field. Its events are not recovered with it.
-        Expect(hasField && Recoveries == recoveries, hash);
+        Expect(hasField && BallotEngine.CountRecoveries(world) == recoveries, hash);
 
         void Expect(bool isWritten, Key expired)
         {
@@ -133,38 +135,38 @@ internal sealed class ExpiryClient(World world)
         }
     }
 
-    private Task<bool> PutAsync(SimulatedNode node, Key key, DateTimeOffset? end) =>
-        world.AskNodeAsync(
-            node.Index,
-            async engine => await engine.Store.PutAsync(key, new Value("1"u8.ToArray(), null, end)) is WriteOutcome.Done,
-            whenGone: false
-        );
+    private Task<bool> PutAsync(SimulatedNode node, Key name, DateTimeOffset? end)
+    {
+        var key = Key.From(Databases.Join(Database, name.Memory));
+        var value = new Value("1"u8.ToArray(), null, end);
+        return world.AskAsync(node.Index, async store => await store.PutAsync(key, value) is WriteOutcome.Done, whenGone: false);
+    }
 
-    private Task<bool> AskAsync(SimulatedNode node, Words request) =>
-        world.AskNodeAsync(node.Index, async engine => await engine.Commands.RunAsync(request) is not Reply.Error, whenGone: false);
+    private static async Task<bool> AskAsync(SimulatedNode node, Words request)
+    {
+        using var connection = await node.ConnectAsync();
+        return connection is not null
+            && await Task.WhenAll(connection.Send([Words.Of("select", Database), request, Words.Of("select", 0)])) is [_, Reply.Integer, _];
+    }
 
-    private sealed class Subscriber(World world, SimulatedNode node) : FeedListener(prefix: default)
+    private sealed class Subscriber(World world, SimulatedNode node)
     {
         public SimulatedNode Node => node;
 
         public HashSet<Key> Announced { get; } = [];
 
-        public override bool WantsEvents => true;
-
-        public override void Take(WatchEvent.OfKey change) { }
-
-        public override void Take(KeyEvent happened)
+        public void Take(Reply message)
         {
-            var name = happened.Key.ToString();
-            if (happened.Name is not ("expired" or "hexpired") || !name.Contains(ExpiryClient.Prefix, StringComparison.Ordinal))
+            if (message is not Reply.Array([_, _, Reply.Bulk(var channel), Reply.Bulk(var name)]))
             {
-                return;
+                throw new InvalidOperationException($"{message} is no message.");
             }
 
-            world.Trace.Note("subscriber", $"{happened.Name} {name}");
-            if (!Announced.Add(Key.From(happened.Key.Span.ToArray())))
+            var key = Key.From(name.ToArray());
+            world.Trace.Note("subscriber", $"{Encoding.ASCII.GetString(channel.Span).Split(':')[1]} {key}");
+            if (!Announced.Add(key))
             {
-                world.Violations.Add(FailureKind.Outcome, nameof(ExpiryClient), $"{node.Id} announced the expiry in {name} twice.");
+                world.Violations.Add(FailureKind.Outcome, nameof(ExpiryClient), $"{node.Id} announced the expiry in {key} twice.");
             }
         }
     }

@@ -1,7 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core.Placement;
-using Toystore.Node;
-using Toystore.Node.Jobs;
+using Toystore.Simulation.Redis;
 using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Workloads;
@@ -14,20 +13,25 @@ internal static class HiddenValue
     public static async Task CheckAsync(World world)
     {
         var node = world.For("hidden value").Next(world.Nodes.Count);
-        if (await world.AskNodeAsync(node, engine => SurvivesAsync(engine, new RedisSession(world, node)), whenGone: false))
+        if (
+            await world.AskAsync(node, TryHideAsync, whenGone: false)
+            && await world.AskRedisAsync(node, Words.Of("del", Name)) is Reply.Integer
+            && await world.AskAsync(node, HasValueAsync, whenGone: false)
+        )
         {
             world.Violations.Add(FailureKind.Resurrection, nameof(HiddenValue), $"{Name} still has a value after DEL.");
         }
     }
 
-    private static async ValueTask<bool> SurvivesAsync(NodeEngine engine, RedisSession session)
+    private static async ValueTask<bool> TryHideAsync(IToystore store)
     {
         var value = new Value("v"u8.ToArray());
         var options = new WriteOptions { Policy = ConflictPolicy.Siblings, Sloppy = false };
-        return await engine.Store.PutAsync(Name, value, options) is WriteOutcome.Done first
-            && await engine.Store.PutAsync(Name, value, options with { Context = first.Context }) is WriteOutcome.Done
-            && await engine.Store.DeleteAsync(Name, options with { Context = first.Context }) is WriteOutcome.Done
-            && await session.RunAsync(engine, new Job([Words.Of("del", Name).Kept()])) is Reply.Integer
-            && await engine.Store.GetAsync(Name, new ReadOptions { Policy = ConflictPolicy.Siblings, Sloppy = false }) is ReadOutcome.Found;
+        return await store.PutAsync(Name, value, options) is WriteOutcome.Done first
+            && await store.PutAsync(Name, value, options with { Context = first.Context }) is WriteOutcome.Done
+            && await store.DeleteAsync(Name, options with { Context = first.Context }) is WriteOutcome.Done;
     }
+
+    private static async ValueTask<bool> HasValueAsync(IToystore store) =>
+        await store.GetAsync(Name, new ReadOptions { Policy = ConflictPolicy.Siblings, Sloppy = false }) is ReadOutcome.Found;
 }

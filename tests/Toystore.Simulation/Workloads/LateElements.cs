@@ -1,8 +1,8 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Node.Jobs;
 using Toystore.Simulation.Disks;
+using Toystore.Simulation.Redis;
 using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Workloads;
@@ -80,11 +80,9 @@ internal sealed class LateElements(World world, string key)
     // Repeats a command until it counts the wanted number of members or the time is up, and returns its last reply.
     private async Task<Reply?> RepeatAsync(SimulatedNode node, string[] command, int wanted, TimeSpan time)
     {
-        var session = new RedisSession(world, node.Index);
         for (var until = world.Loop.Now + time.Ticks; ; await world.Loop.PassAsync(Pause))
         {
-            var job = new Job([Words.Of(command.AsEnumerable<object>()).Kept()]);
-            var reply = await world.AskNodeAsync<Reply?>(node.Index, async engine => await session.RunAsync(engine, job), whenGone: null);
+            var reply = await world.AskRedisAsync(node.Index, Words.Of(command.AsEnumerable<object>()));
             world.Trace.Note("late", $"{command[0]} {key} at {node.Id}: {reply}");
             if ((reply is Reply.Integer(var count) && count >= wanted) || world.Loop.Now >= until)
             {

@@ -1,5 +1,6 @@
 using Toystore.Commands;
 using Toystore.Simulation.Chances;
+using Toystore.Simulation.Redis;
 using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Workloads;
@@ -53,7 +54,7 @@ internal sealed class LockClient(World world, string name, Chance chance)
     {
         await world.Loop.PassAsync(chance.Exponential(Pause));
         var node = chance.Next(world.Nodes.Count);
-        var reply = await world.AskNodeAsync<Reply?>(node, async engine => await engine.Commands.RunAsync(request), null);
+        var reply = await world.AskRedisAsync(node, request);
         world.Trace.Note(name, $"{request.Text(0)} {request.Text(1)} through {world.Nodes[node].Id}: {reply?.GetType().Name}");
         return reply;
     }

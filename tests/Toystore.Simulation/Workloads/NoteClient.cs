@@ -1,8 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Core.Placement;
-using Toystore.Node.Jobs;
-using Toystore.Node.Routing;
+using Toystore.Simulation.Ballots;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Worlds;
 
@@ -38,7 +36,8 @@ internal sealed class NoteClient(World world, BankPlan plan, string name, Chance
 
     private async Task CheckAsync(Key note, int node)
     {
-        if (!world.IsUp(node))
+        using var connection = await world.ConnectAsync(node);
+        if (connection is null)
         {
             return;
         }
@@ -49,7 +48,12 @@ internal sealed class NoteClient(World world, BankPlan plan, string name, Chance
             Words.Of("getdel", note),
         ]);
         world.Trace.Note(name, $"asks {world.Nodes[node].Id} for {read.Text(0)} of {note}");
-        if (await world.AskNodeAsync<Reply?>(node, engine => ReadAsync(engine.Commands, note, read), null) is Reply.Null)
+
+        // A recovery seldom shares the round of a read by itself. The first job leaves at once, and the others wait for it together.
+        var recovering = BallotEngine.RecoverAsync(world, node, note, times: chance.Next(3));
+        var reply = await connection.AskAsync(read);
+        await recovering;
+        if (reply is Reply.Null)
         {
             world.Violations.Add(
                 FailureKind.Outcome,
@@ -57,15 +61,5 @@ internal sealed class NoteClient(World world, BankPlan plan, string name, Chance
                 $"{read.Text(0)} through {world.Nodes[node].Id} misses {note}, which W owners held before it began."
             );
         }
-    }
-
-    // An owner may ask for a recovery at any time, but seldom does so in the round of a read. The first job leaves at once, and the others
-    // wait for it, and share a batch.
-    private async ValueTask<Reply?> ReadAsync(CommandRouter commands, Key note, Words read)
-    {
-        var recoveries = Enumerable.Range(0, chance.Next(3)).Select(_ => commands.RecoverAsync(Slot.Of(note))).ToList();
-        var reply = await commands.RunAsync(new Job([read.Kept()]));
-        await Task.WhenAll(recoveries);
-        return reply;
     }
 }

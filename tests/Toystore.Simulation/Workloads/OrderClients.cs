@@ -1,10 +1,8 @@
-using System.Globalization;
 using System.Text;
 using Toystore.Commands;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Faults;
 using Toystore.Simulation.Linearizability;
-using Toystore.Simulation.Scheduling;
 using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Workloads;
@@ -76,13 +74,8 @@ internal sealed class OrderClients(World world, OrderPlan plan)
             Reply.Error(var text) => Answer.Error(text),
             Reply.Integer(var number) => Answer.Integer(number),
             Reply.Bulk(var bytes) => Answer.Bulk(Encoding.UTF8.GetString(bytes.Span)),
-            Reply.Double(var number) => Answer.Bulk(number.ToString(CultureInfo.InvariantCulture)),
             Reply.Null or Reply.NullArray => Answer.Nil,
             Reply.Array(var items) => Answer.Array(items.Select(AnswerOf)),
-            Reply.Map(var items) => Answer.Array(items.Select(AnswerOf)),
-            Reply.Set(var items) => Answer.Array(items.Select(AnswerOf)),
-            Reply.Pairs(var items) => Answer.Array(items.Select(AnswerOf)),
-            Reply.Either(var inVersion2, _) => AnswerOf(inVersion2),
             _ => throw new InvalidOperationException($"{reply} is no reply for a client"),
         };
 
@@ -129,7 +122,7 @@ internal sealed class OrderClients(World world, OrderPlan plan)
             var untilBeat = TimeSpan.FromTicks(plan.Beat.Ticks - ((world.Loop.Now - began) % plan.Beat.Ticks));
             await world.Loop.PassAsync(untilBeat + chance.Exponential(2 * (world.Shape.WireDelay + world.Shape.SyncDelay)));
             var node = chance.Next(world.Nodes.Count);
-            for (var left = chance.Next(1, 3); left > 0 && world.IsUp(node); left--)
+            for (var left = chance.Next(1, 3); left > 0 && world.ServesRedis(node); left--)
             {
                 await SendAsync(node, CurrentEpisode().BeginPipeline(name, Now));
             }
@@ -146,7 +139,7 @@ internal sealed class OrderClients(World world, OrderPlan plan)
             await world.Loop.PassAsync(chance.Exponential(plan.Beat));
             var node = chance.Next(world.Nodes.Count);
             if (
-                world.IsUp(node)
+                world.ServesRedis(node)
                 && visits.Count(static visit => !visit.IsCompleted) < VisitorsMax
                 && CurrentEpisode() is { Mix.IsAtomicOnly: false } episode
             )
@@ -194,16 +187,7 @@ internal sealed class OrderClients(World world, OrderPlan plan)
     private async Task SendAsync(int node, List<Call> pipeline)
     {
         pipeline.ForEach(call => world.Trace.Note(call.Connection, $"asks {world.Nodes[node].Id} for {call.Request}"));
-        await world.AskNodeAsync(
-            node,
-            async engine =>
-            {
-                var connection = new OrderConnection(engine, new RedisSession(world, node).KeysOf(engine));
-                await connection.RunAsync(pipeline, (call, reply) => EventLoop.Outside(() => End(call, reply, node)));
-                return true;
-            },
-            whenGone: false
-        );
+        await new OrderPipeline(world, node, (call, reply) => End(call, reply, node)).RunAsync(pipeline);
         foreach (var call in pipeline.Where(static call => call.Answered is null))
         {
             End(call, Errors.MaybeDone("the process has ended"), node);

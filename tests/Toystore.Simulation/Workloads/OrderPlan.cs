@@ -37,7 +37,7 @@ internal sealed record OrderPlan(RequestMix Mix, int Clients, TimeSpan Beat)
     /// <summary>The index of a node that races never ask, because it may lack a majority; null for none.</summary>
     public int? Avoided { get; init; }
 
-    public bool MayAsk(SimulatedNode node) => node.IsUp && node.Index != Avoided;
+    public bool MayAsk(SimulatedNode node) => node.ServesRedis && node.Index != Avoided;
 
     public override string ToString() =>
         Staged is { } race ? $"the staged race {race}"

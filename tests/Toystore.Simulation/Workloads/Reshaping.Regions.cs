@@ -1,4 +1,5 @@
 using Toystore.Commands;
+using Toystore.Simulation.Redis;
 using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Workloads;
@@ -103,12 +104,12 @@ internal sealed partial class Reshaping
     // Most voters are left, so the cluster must go on without an operator.
     private async Task RequireAtomicOperationsAsync(string lost)
     {
-        var left = Enumerable.Range(0, Regions.Founders).Except(Regions.NodesIn(lost)).ToList();
+        var left = Enumerable.Range(0, Regions.Founders).Except(Regions.NodesIn(lost)).Where(node => !Regions.IsWitness(node)).ToList();
         var until = world.Loop.Now + FailoverMax.Ticks;
         for (var done = 0; done < ProbedKeys; await world.Loop.PassAsync(Pause))
         {
-            var job = BankClient.Strictly([Increment(done), Increment(done + 1)]);
-            var reply = await BankClient.AskAsync(world, left[done % left.Count], job);
+            var transaction = RedisConnection.Transaction(Increment(done), Increment(done + 1));
+            var reply = await BankClient.AskAsync(world, left[done % left.Count], transaction);
             done += reply is Reply.Error ? 0 : 1;
             if (world.Loop.Now >= until)
             {

@@ -41,7 +41,7 @@ internal sealed class WatchClient(World world, string name, bool includesValues)
         {
             var until = world.Loop.Now + _chance.Between(Step, world.Shape.Duration).Ticks;
             var node = _chance.Next(world.Nodes.Count);
-            var hasLeft = await world.AskNodeAsync(node, engine => WatchAsync(engine.Store, world.Nodes[node], until), whenGone: false);
+            var hasLeft = await world.AskAsync(node, store => WatchAsync(store, world.Nodes[node], until), whenGone: false);
             var away =
                 hasLeft && !_staysConnected ? _chance.Between(TimeSpan.Zero, _chance.Pick([Step, 10 * world.Shape.Healing.Margin])) : Step;
             for (var back = world.Loop.Now + away.Ticks; world.Loop.Now < back && (away == Step || !_staysConnected); )

@@ -13,8 +13,8 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
     private const int TogetherMax = 8;
     private const int AttemptsMax = 3;
     private const int ContextsKept = 4;
+    private static readonly TimeSpan Beat = TimeSpan.FromMilliseconds(4); // pipelines leave at its multiples, so that some arrive together
     private readonly Dictionary<Key, List<SeenContext>> _seen = [];
-    private readonly Dictionary<int, PlainConnection> _connections = []; // by node
     private int _home;
 
     private WorkloadPlan Plan => workload.Plan;
@@ -181,6 +181,16 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
             }
         }
 
+        await cluster.Loop.PassAsync(Beat - TimeSpan.FromTicks(cluster.Loop.Now % Beat.Ticks));
+        using var connection = cluster.ServesRedis(node) ? await cluster.ConnectAsync(node) : null;
+        if (connection is null)
+        {
+            return;
+        }
+
+        // What a batch does not answer becomes a single request, which has all the time once more. A second write of a key waits for all
+        // requests before it.
+        var timeouts = 2;
         var requests = new List<Operation>();
         for (var count = chance.Hits(0.3) ? 1 : chance.Next(2, TogetherMax + 1); requests.Count < count && keys.Count > 0; )
         {
@@ -188,34 +198,26 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
             keys.Remove(next);
             requests.Add(
                 chance.Hits(0.5) && !Replaces(next) // a plain read would hide a value that was not replaced
-                    ? History.BeginRead(number, node, next, new ReadOptions { Timeout = Plan.WaitTimeout * 2 })
-                    : BeginPlainWrite(node, next)
+                    ? History.BeginRead(number, node, next, new ReadOptions { Timeout = Plan.WaitTimeout * timeouts })
+                    : BeginPlainWrite(node, next, timeouts)
             );
             if (requests[^1] is WriteOp && chance.Hits(0.1))
             {
-                requests.Add(BeginPlainWrite(node, next));
+                timeouts += 2;
+                requests.Add(BeginPlainWrite(node, next, timeouts));
             }
         }
 
-        if (!_connections.TryGetValue(node, out var connection))
-        {
-            _connections.Add(node, connection = new PlainConnection(History, Plan.WaitTimeout));
-        }
-
-        await cluster.AskNodeAsync(node, engine => connection.CarryOutAsync(engine, requests), false);
-        foreach (var request in requests.Where(request => request.IsPending))
-        {
-            PlainConnection.End(History, request, null);
-        }
+        await new PlainPipeline(cluster, History, connection).RunAsync(requests);
     }
 
-    // What a batch does not answer becomes a single request, which has all the time once more.
-    private WriteOp BeginPlainWrite(int node, Key key)
+    private WriteOp BeginPlainWrite(int node, Key key, int timeouts)
     {
         var name = workload.NewName().Name;
-        var options = new WriteOptions { Timeout = Plan.WaitTimeout * 2, Policy = Replaces(key) ? ConflictPolicy.LastWriteWins : null };
-        var write = History.BeginWrite(number, node, key, name, History.Payload(name, PickSize()), options, seen: null, PickExpiry(node));
-        write.Timeouts = 2;
+        var options = new WriteOptions { Timeout = Plan.WaitTimeout * timeouts, Policy = Replaces(key) ? ConflictPolicy.LastWriteWins : null };
+        var expiry = PickExpiry(node) is { } end ? DateTimeOffset.FromUnixTimeMilliseconds(end.ToUnixTimeMilliseconds()) : default(DateTimeOffset?);
+        var write = History.BeginWrite(number, node, key, name, History.Payload(name, PickSize()), options, seen: null, expiry);
+        write.Timeouts = timeouts;
         return write;
     }
 

@@ -71,6 +71,9 @@ internal sealed record RegionPlan(int InEast = 3, int InWest = 3, int InNorth = 
                 Joins = setup.Joins,
             });
 
+    /// <summary>True for a node of the region that only votes.</summary>
+    public bool IsWitness(int node) => HasWitness && RegionOf(node) == North;
+
     /// <summary>Describes the plan in part of a line.</summary>
     public override string ToString() =>
         string.Create(

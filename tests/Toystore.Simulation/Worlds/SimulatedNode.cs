@@ -8,9 +8,11 @@ using Toystore.Node.Copies;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
 using Toystore.Node.Runtime;
+using Toystore.Simulation.Ballots;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Disks;
 using Toystore.Simulation.Network;
+using Toystore.Simulation.Redis;
 using Toystore.Simulation.Scheduling;
 using Toystore.Storage;
 
@@ -23,6 +25,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
     private readonly Chance _power = world.For($"power {index}");
     private SimulatedTransport? _transport;
     private SimulatedStore? _store;
+    private Lazy<RedisEndpoint>? _redis; // most runs have no Redis client
     private Task? _stopping;
     private int _lives;
     private int _reasonsToBeDown;
@@ -65,6 +68,9 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
         get => field && Running is { Departure: null };
         private set;
     }
+
+    /// <summary>True if it is up and serves Redis clients, which a witness does not.</summary>
+    public bool ServesRedis => IsUp && Engine is { Snapshot.IsWitness: false };
 
     /// <summary>True if its store has met a write error and trusts the disk no more.</summary>
     public bool HasFailedDisk => Life is not null && _store?.HasFailed == true;
@@ -128,6 +134,25 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                         chance.Fork("peers"),
                         new NodeLogs(_log)
                     );
+                    var seams = new NodeSeams(store, network, clock, chance.Fork("engine"), _log)
+                    {
+                        Gossip = new SimulatedGossip(world.Network, Id, setup.Member.PeerEndpoint, life),
+                        Version = "0.8.0+" + new string('0', 40), // as long as one with a commit
+                        FillNonce = chance.Fork("nonces").NextBytes,
+                        Healing = world.Shape.Healing,
+                        Moves = world.Shape.Moves,
+                        ClockInterval = world.Shape.HasWrongClock ? ClockMonitor.UsualInterval : null,
+                        CollectionCacheBytes = world.Shape.CollectionCacheBytes,
+                        RecentKeyBytes = index % 3 == 2 ? 1 << 10 : 1 << 20, // some nodes run out of it, and scan
+                        Packing = world.Shape.Packing,
+                        ShareTime = world.Shape.Counters?.ShareTime ?? default,
+                        BatchesSingleWrites = world.Shape.BatchesSingleWrites,
+                        PromptHintsMax = world.Shape.PromptHintsMax,
+                        BallotsAhead = BallotEngine.AheadOf(world.Shape.Bank),
+                        Reads = world.Read,
+                        Boot = new Guid(_boots, (short)index, 0, new byte[8]),
+                        Process = () => new ProcessFigures(index + 1, 0, 0, 0),
+                    };
                     var running = Running = new NodeLifetime(
                         setup with
                         {
@@ -138,26 +163,9 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                             Swim = world.Options.Membership.Over(world.Options.Network),
                         },
                         world.Options,
-                        new NodeSeams(store, network, clock, chance.Fork("engine"), _log)
-                        {
-                            Gossip = new SimulatedGossip(world.Network, Id, setup.Member.PeerEndpoint, life),
-                            Version = "0.8.0+" + new string('0', 40), // as long as one with a commit
-                            FillNonce = chance.Fork("nonces").NextBytes,
-                            Healing = world.Shape.Healing,
-                            Moves = world.Shape.Moves,
-                            ClockInterval = world.Shape.HasWrongClock ? ClockMonitor.UsualInterval : null,
-                            CollectionCacheBytes = world.Shape.CollectionCacheBytes,
-                            RecentKeyBytes = index % 3 == 2 ? 1 << 10 : 1 << 20, // some nodes run out of it, and scan
-                            Packing = world.Shape.Packing,
-                            ShareTime = world.Shape.Counters?.ShareTime ?? default,
-                            BatchesSingleWrites = world.Shape.BatchesSingleWrites,
-                            PromptHintsMax = world.Shape.PromptHintsMax,
-                            BallotsAhead = world.Shape.Bank?.BallotsAhead ?? new(),
-                            Reads = world.Read,
-                            Boot = new Guid(_boots, (short)index, 0, new byte[8]),
-                            Process = () => new ProcessFigures(index + 1, 0, 0, 0),
-                        }
+                        seams
                     );
+                    _redis = new(() => new RedisEndpoint(world, life, running, seams, world.For($"redis {index} life {_lives}")));
                     await running.StartAsync(CancellationToken.None);
                     if (world.IsElastic || world.Shape.Upgrade is not null)
                     {
@@ -203,6 +211,9 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
             world.Trace.Note(life.Name, "is up");
         }
     }
+
+    /// <summary>Returns a connection to its Redis port; null if it is not up, or dies first.</summary>
+    public Task<RedisConnection?> ConnectAsync() => IsUp ? _redis!.Value.ConnectAsync() : Task.FromResult<RedisConnection?>(null);
 
     /// <summary>Stops the process cleanly, if one runs. Ends when it is gone.</summary>
     public Task StopAsync()
@@ -306,5 +317,6 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
         life.End();
         _transport = null;
         _store = null;
+        _redis = null;
     }
 }

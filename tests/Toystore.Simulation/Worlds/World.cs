@@ -16,6 +16,7 @@ using Toystore.Simulation.Faults;
 using Toystore.Simulation.Histories;
 using Toystore.Simulation.Network;
 using Toystore.Simulation.Oracles;
+using Toystore.Simulation.Redis;
 using Toystore.Simulation.Scheduling;
 using Toystore.Simulation.Traces;
 using Toystore.Simulation.Workloads;
@@ -195,6 +196,8 @@ internal sealed class World : IClusterUnderTest
 
     public bool IsUp(int node) => Nodes[node].IsUp;
 
+    public bool ServesRedis(int node) => Nodes[node].ServesRedis;
+
     public int LevelOfDisk(int node) => Nodes[node].Disk.Level;
 
     public int LevelOf(Decree decree) =>
@@ -245,6 +248,8 @@ internal sealed class World : IClusterUnderTest
 
     public Task<T> AskAsync<T>(int node, Func<IToystore, ValueTask<T>> ask, T whenGone) =>
         AskNodeAsync(node, engine => ask(engine.Store), whenGone);
+
+    public Task<RedisConnection?> ConnectAsync(int node) => Nodes[node].ConnectAsync();
 
     public async Task<T> AskNodeAsync<T>(int node, Func<NodeEngine, ValueTask<T>> ask, T whenGone)
     {

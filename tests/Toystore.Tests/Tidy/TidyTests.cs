@@ -48,6 +48,16 @@ public sealed partial class TidyTests
             @"Toystore\.(Server|Cli|Client|Caching)\.csproj",
             Sources.Text("tests/Toystore.Tests/Toystore.Tests.csproj")
                 + Sources.Text("tests/Toystore.Simulation/Toystore.Simulation.csproj")
+                + Sources.Text("tests/Toystore.Simulation.Resp/Toystore.Simulation.Resp.csproj")
+        );
+
+    [Fact]
+    public void Simulated_clients_and_oracles_know_nothing_of_how_atomic_operations_are_ordered() =>
+        NoLine(
+            ["tests/Toystore.Simulation"],
+            BallotEngineUse(),
+            "ask the node over Redis or IToystore, or go through BallotEngine",
+            except: "Ballots/"
         );
 
     [Fact]
@@ -169,6 +179,9 @@ public sealed partial class TidyTests
         @"^\s*(using System\.IO\b|using System\.Net\b(?!;)|using Microsoft\.Extensions)|\b(Task|ValueTask|ILogger|TimeProvider|File|Thread|async|await)\b(?=[ <.(])(?<!//.*)"
     )]
     private static partial Regex OutsideWorld();
+
+    [GeneratedRegex(@"^using Toystore\.(Core\.Voting|Node\.(Jobs|Requests|Rounds|Routing|Voting));|\b[eE]ngine[!?]?\.(Commands|Votes|BatchAfter)\b")]
+    private static partial Regex BallotEngineUse();
 
     [GeneratedRegex(@"\b(TODO|FIXME|HACK|XXX)\b|NotImplementedException|Skip\s*=\s*""")]
     private static partial Regex Unfinished();

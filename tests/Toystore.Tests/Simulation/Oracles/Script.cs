@@ -77,6 +77,8 @@ internal sealed class Script : IClusterUnderTest
 
     public CollectionPlan? Collections { get; init; }
 
+    public TimeSpan WriteBehindMax { get; init; }
+
     public List<QueueReading> Lengths { get; } = [];
 
     public DateTimeOffset Clock { get; set; } = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);

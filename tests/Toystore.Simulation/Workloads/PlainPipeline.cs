@@ -1,0 +1,102 @@
+using Toystore.Commands;
+using Toystore.Simulation.Histories;
+using Toystore.Simulation.Oracles;
+using Toystore.Simulation.Redis;
+
+namespace Toystore.Simulation.Workloads;
+
+/// <summary>Sends plain reads and writes together, as <c>GET</c> and <c>SET</c>, and notes their outcomes in the history.</summary>
+/// <remarks>
+/// A Redis reply does not say who has served it. So each counts as that of a strict quorum, unless the disks or the node's metrics
+/// (<see cref="RedisConnection.Degraded"/>) show that it may not be.
+/// </remarks>
+internal sealed class PlainPipeline(IClusterUnderTest cluster, History history, RedisConnection connection)
+{
+    private readonly (long StaleReads, long Fallbacks) _before = connection.Degraded;
+
+    private bool HasFallenBack => connection.Degraded.Fallbacks != _before.Fallbacks;
+
+    /// <summary>Sends requests that have begun in the history, and ends each of them.</summary>
+    public async Task RunAsync(List<Operation> requests)
+    {
+        foreach (var (request, answering) in requests.Zip(connection.Send(requests.ConvertAll(WordsOf))))
+        {
+            var reply = await answering;
+            if (request is WriteOp write)
+            {
+                history.End(write, OutcomeOf(write, reply));
+            }
+            else if (request is ReadOp read)
+            {
+                history.End(read, OutcomeOf(read, reply));
+            }
+        }
+    }
+
+    private static Words WordsOf(Operation request) =>
+        request switch
+        {
+            WriteOp { ExpiresAt: { } end } write => Words.Of("set", write.Key, write.Payload!.Value, "pxat", end.ToUnixTimeMilliseconds()),
+            WriteOp write => Words.Of("set", write.Key, write.Payload!.Value),
+            _ => Words.Of("get", request.Key),
+        };
+
+    private static bool IsRefusal(Reply.Error error) => error.Text.Split(' ')[0] is "CLUSTERDOWN" or "TRYAGAIN" or "OOM" or "READONLY";
+
+    private WriteOutcome? OutcomeOf(WriteOp write, Reply? reply) =>
+        reply switch
+        {
+            null => null,
+            Reply.Simple("OK") => DoneOf(write),
+            Reply.Error error when Errors.IsUnknown(error) => new WriteOutcome.Unknown(write.Needed, 0, error.Text),
+            Reply.Error error when IsRefusal(error) => new WriteOutcome.NotDone(NotDoneReason.Unavailable, error.Text),
+            _ => new WriteOutcome.Invalid($"{reply}"),
+        };
+
+    private WriteOutcome.Done DoneOf(WriteOp write)
+    {
+        if (cluster.Regions is not null && !write.Group.IsLocal && HasFallenBack)
+        {
+            var inRegion = Math.Min(write.Needed, history.Groups.QuorumsOf(write.Key, history.Groups.RegionOf(write.Node)).Writes);
+            return new WriteOutcome.Done(default, inRegion, write.Durability) { StandIns = inRegion };
+        }
+
+        var standIns = write
+            .Dots.SelectMany(dot => history.Ledger.KeepersOf(write.Key, dot, synced: false))
+            .Select(static keeper => keeper.Holder)
+            .Except(history.Ledger.OwnersOf(write.Key, write.Group))
+            .Count();
+        return new WriteOutcome.Done(default, write.Needed, write.Durability) { StandIns = Math.Min(standIns, write.Needed) };
+    }
+
+    private ReadOutcome? OutcomeOf(ReadOp read, Reply? reply) =>
+        reply switch
+        {
+            null => null,
+            Reply.Bulk(var bytes) => Marked(read, new ReadOutcome.Found([new Value(bytes)], default)),
+            Reply.Null => Marked(read, new ReadOutcome.NotFound(null)),
+            Reply.Error error when IsRefusal(error) => new ReadOutcome.Unavailable(read.Needed, 0, error.Text),
+            _ => new ReadOutcome.Invalid($"{reply}"),
+        };
+
+    private ReadOutcome Marked(ReadOp read, ReadOutcome outcome)
+    {
+        var group = history.Groups.Of(read.Key, read);
+        if (group.IsLocal && cluster.Regions!.AreHealthyWithin)
+        {
+            return outcome;
+        }
+
+        // The node counts a fallback only for a read that is ordered with atomic operations.
+        var quorums = history.Groups.QuorumsOf(read.Key, group);
+        var isOrdered = group == Group.Voters && quorums.Overlap;
+        var mayBeSloppy = isOrdered ? HasFallenBack : !(cluster.TogetherSince + TimeSpan.FromSeconds(1) < read.SentAt);
+        var hasStandIns = history.IsElastic || cluster.Nodes > quorums.Copies;
+        var isFound = outcome is ReadOutcome.Found;
+        return outcome with
+        {
+            StandIns = mayBeSloppy && hasStandIns ? read.Needed : 0,
+            MayBeStale = connection.Degraded.StaleReads != _before.StaleReads && StaleReads.MayAnswer(cluster, isFound, group),
+        };
+    }
+}

@@ -1,0 +1,106 @@
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Versions;
+using Toystore.Node.Collections;
+using Toystore.Simulation.Histories;
+using Toystore.Simulation.Oracles;
+using Toystore.Simulation.Workloads;
+using Toystore.Simulation.Worlds;
+
+namespace Toystore.Tests.Simulation.Oracles;
+
+/// <summary>What the oracles require of a cluster whose acknowledged writes reach the copies later.</summary>
+public sealed class WriteBehindOracleTests
+{
+    private readonly Script _script = new()
+    {
+        WriteBehindMax = TimeSpan.FromMinutes(1),
+        Collections = new CollectionPlan
+        {
+            Keys = [new(Set, KeyType.Set)],
+            Mix = [],
+            Clients = 1,
+            Pause = TimeSpan.Zero,
+            Timeout = TimeSpan.FromSeconds(1),
+            CacheBytes = 0,
+            HasSoundDisks = true,
+            Packing = PackingLimits.Default,
+        },
+    };
+
+    private static Key Set => "set";
+
+    [Fact]
+    public void A_bare_write_whose_last_write_wins_may_be_acknowledged_before_any_copy_has_it()
+    {
+        _script.Done(_script.Put(key: Script.Lww));
+        _script.AssertFine();
+    }
+
+    [Fact]
+    public void A_write_with_its_own_W_must_be_in_the_copies_when_it_is_acknowledged()
+    {
+        _script.Done(_script.Put(key: Script.Lww, w: 2));
+        _script.AssertFound(FailureKind.LostWrite, nameof(DurableWhenTold));
+    }
+
+    [Fact]
+    public void A_write_of_siblings_must_be_in_the_copies_when_it_is_acknowledged()
+    {
+        _script.Done(_script.Put());
+        _script.AssertFound(FailureKind.LostWrite, nameof(DurableWhenTold));
+    }
+
+    [Fact]
+    public void A_read_must_show_an_add_that_no_copy_has_yet()
+    {
+        Add();
+        Run(new CommandOp(1, 0, Set, CommandKind.Read, "smembers"), Reply.Array.Empty);
+        _script.AssertFound(FailureKind.Session, nameof(PagesTrue));
+    }
+
+    [Fact]
+    public void A_read_may_lack_a_stored_member_whose_removal_no_copy_has_yet()
+    {
+        Add().Versions.Add(VersionMintedAt(_script.Clock));
+        Run(new CommandOp(1, 0, Set, CommandKind.Remove, "srem") { Field = "member" }, Reply.One);
+        Run(new CommandOp(1, 0, Set, CommandKind.Read, "smembers"), Reply.Array.Empty);
+        _script.AssertFine();
+    }
+
+    [Fact]
+    public void A_read_must_not_show_a_member_whose_removal_no_copy_has_yet()
+    {
+        Add();
+        Run(new CommandOp(1, 0, Set, CommandKind.Remove, "srem") { Field = "member" }, Reply.One);
+        Run(new CommandOp(1, 0, Set, CommandKind.Read, "smembers"), Reply.Of([Reply.Of("member")]));
+        _script.AssertFound(FailureKind.Resurrection, nameof(PagesTrue));
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    public void A_version_that_is_stored_later_belongs_to_a_command_only_if_it_got_its_dot_before_the_reply(int secondsLater, bool isOwn) =>
+        Assert.Equal(isOwn, Add().Adder!.MayHaveWritten(VersionMintedAt(_script.Clock.AddSeconds(secondsLater))));
+
+    private Item Add()
+    {
+        var add = new CommandOp(1, 0, Set, CommandKind.Add, "sadd");
+        add.Items.Add(new Item(Set, "member", "member"));
+        Run(add, Reply.One);
+        return add.Items[0];
+    }
+
+    private void Run(CommandOp command, Reply reply)
+    {
+        _script.History.Commands.Begin(command);
+        _script.History.Commands.End(command, reply);
+    }
+
+    private StoredVersion VersionMintedAt(DateTimeOffset time)
+    {
+        var dot = new Dot(new ActorId(new NodeId(2), 7), HybridTime.At(UnixTime.From(time)));
+        var element = new Sibling(dot, default, kind: ValueKind.Element);
+        return new StoredVersion(Set, element, HeldRecord.Nothing, _script.History.Tick(), TimeSpan.FromMinutes(1), [], IsHint: false);
+    }
+}
