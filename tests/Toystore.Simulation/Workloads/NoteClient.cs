@@ -1,5 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Simulation.Ballots;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Worlds;

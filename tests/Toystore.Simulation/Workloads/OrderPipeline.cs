@@ -1,5 +1,6 @@
 using System.Text;
 using Toystore.Commands;
+using Toystore.Core.Placement;
 using Toystore.Simulation.Linearizability;
 using Toystore.Simulation.Redis;
 using Toystore.Simulation.Worlds;
