@@ -13,7 +13,7 @@ namespace Toystore.Simulation.Workloads;
 /// <summary>A client that moves amounts and coins between accounts in different slots, and draws numbers from them.</summary>
 internal sealed class BankClient(World world, BankPlan plan, string name, Chance chance)
 {
-    private const int WatchesMax = 3; // a new leader counts every watched key as changed
+    private const int WatchesMax = 3; // EXEC may give up although its key has not changed
 
     private const string Transfer = """
         local k = #KEYS == 4 and KEYS or {ARGV[3], ARGV[4], ARGV[5], ARGV[6]}

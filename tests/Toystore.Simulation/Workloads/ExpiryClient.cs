@@ -80,6 +80,9 @@ internal sealed class ExpiryClient(World world)
         {
             await world.Loop.PassAsync(Step);
         }
+
+        connection.Pushed = static _ => { };
+        await connection.AskAsync(Words.Of("quit"));
     }
 
     private async Task WriteAsync(long until)
