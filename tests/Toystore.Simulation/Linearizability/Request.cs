@@ -64,7 +64,14 @@ internal sealed record Request(RequestForm Form, IReadOnlyList<RedisCommand> Com
         if (Form != RequestForm.Script)
         {
             var commands = Commands.Select(static command => command.Words);
-            return Form == RequestForm.Transaction ? [["MULTI"], .. commands, ["EXEC"]] : [.. commands];
+            return Form == RequestForm.Transaction
+                ?
+                [
+                    ["MULTI"],
+                    .. commands,
+                    ["EXEC"],
+                ]
+                : [.. commands];
         }
 
         var arguments = Commands.SelectMany(static command => command.Words.Prepend(TextOf(command.Words.Length)));

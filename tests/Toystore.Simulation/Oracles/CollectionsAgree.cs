@@ -74,8 +74,7 @@ internal sealed class CollectionsAgree(IClusterUnderTest cluster, History histor
         return null;
     }
 
-    private bool HasOpenVote(Key key) =>
-        history.Ledger.OwnersOf(key).Any(owner => BallotEngine.HasOpenVote(cluster, owner, key));
+    private bool HasOpenVote(Key key) => history.Ledger.OwnersOf(key).Any(owner => BallotEngine.HasOpenVote(cluster, owner, key));
 
     // Returns a failure that may pass. Answers that differ are reported at once.
     private async Task<string?> ProblemAsync(CollectionClient reader, SharedCollection collection)

@@ -57,7 +57,11 @@ internal sealed class PagesTrue(IClusterUnderTest cluster, CommandHistory comman
             {
                 _excused.Add(item);
             }
-            else if (expectations.MustKnow(item, read) && !expectations.MayLackReplacement(item, read) && !expectations.MayBeGoneUnwritten(item))
+            else if (
+                expectations.MustKnow(item, read)
+                && !expectations.MayLackReplacement(item, read)
+                && !expectations.MayBeGoneUnwritten(item)
+            )
             {
                 Report(FailureKind.Session, $"{read} lacks {item.Name} after {item.Adder}. {expectations.Whereabouts(item)}");
             }

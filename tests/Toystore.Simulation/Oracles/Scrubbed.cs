@@ -46,7 +46,9 @@ internal sealed class Scrubbed(IClusterUnderTest cluster, History history) : IOr
         var rotten =
             from node in Enumerable.Range(0, cluster.Nodes)
             from record in cluster.RecordsOf(node)
-            where cluster.ExcusesNoDamage || (BallotEngine.IsReceipt(record.Key.Key) && cluster.Ring.Voters.QuorumsOf(record.Key.Slot).Writes > 1)
+            where
+                cluster.ExcusesNoDamage
+                || (BallotEngine.IsReceipt(record.Key.Key) && cluster.Ring.Voters.QuorumsOf(record.Key.Slot).Writes > 1)
             where !HeldRecord.Of(record.Key.Key, record.Bytes).IsReadable
             select string.Create(CultureInfo.InvariantCulture, $"The record of {record.Key.Key} at n{node + 1:x}");
         return rotten.FirstOrDefault();

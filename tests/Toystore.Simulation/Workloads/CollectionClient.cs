@@ -138,9 +138,10 @@ internal sealed class CollectionClient(int client, IClusterUnderTest cluster, Co
             return;
         }
 
-        var found = await connection.AskAsync(Words.Of("watch", key)) is Reply.Simple
-            ? await connection.AskAsync(Words.Of("hget", key, CommandHistory.CounterField))
-            : null;
+        var found =
+            await connection.AskAsync(Words.Of("watch", key)) is Reply.Simple
+                ? await connection.AskAsync(Words.Of("hget", key, CommandHistory.CounterField))
+                : null;
         if (found is null or Reply.Error)
         {
             await connection.AskAsync(Words.Of("unwatch"));
@@ -192,12 +193,12 @@ internal sealed class CollectionClient(int client, IClusterUnderTest cluster, Co
         history.ItemsOf(collection.Key) is { Count: > 0 } items ? items[^chance.Next(1, Math.Min(items.Count, 6) + 1)].Field : null;
 
     private Words ToAdd(SharedCollection collection, List<Item> items) =>
-            collection.Type switch
-            {
-                KeyType.Set => Words.Of(["sadd", collection.Key, .. items.Select(static item => item.Name)]),
-                KeyType.Hash => Words.Of(["hset", collection.Key, .. items.SelectMany(static item => (string[])[item.Field, item.Name])]),
-                _ => Words.Of([chance.Pick(["lpush", "rpush"]), collection.Key, .. items.Select(static item => item.Name)]),
-            };
+        collection.Type switch
+        {
+            KeyType.Set => Words.Of(["sadd", collection.Key, .. items.Select(static item => item.Name)]),
+            KeyType.Hash => Words.Of(["hset", collection.Key, .. items.SelectMany(static item => (string[])[item.Field, item.Name])]),
+            _ => Words.Of([chance.Pick(["lpush", "rpush"]), collection.Key, .. items.Select(static item => item.Name)]),
+        };
 
     private Task<CommandOp> SendAsync(CommandKind kind, Key key, Words words) => SendAsync(kind, key, [words], []);
 

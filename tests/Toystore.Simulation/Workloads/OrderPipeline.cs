@@ -64,11 +64,14 @@ internal sealed class OrderPipeline(World world, int node, Action<Call, Reply> r
                     : await store.DeleteAsync(call.Request.Keys[0], options),
             null
         );
-        report(call, outcome switch
-        {
-            null => Errors.MaybeDone("the process has ended"),
-            WriteOutcome.Done => Reply.Ok,
-            _ => Errors.Of(outcome),
-        });
+        report(
+            call,
+            outcome switch
+            {
+                null => Errors.MaybeDone("the process has ended"),
+                WriteOutcome.Done => Reply.Ok,
+                _ => Errors.Of(outcome),
+            }
+        );
     }
 }

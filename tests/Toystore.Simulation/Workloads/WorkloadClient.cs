@@ -171,6 +171,9 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
             return;
         }
 
+        // Replies come in order, so one for a local key would wait for the other regions behind one for a global key.
+        var group = History.Groups.Of(chance.Pick(keys), node);
+        keys.RemoveAll(each => History.Groups.Of(each, node) != group);
         if (!chance.Hits(Plan.Astray))
         {
             var owner = OwnerOf(chance.Pick(keys));
@@ -214,8 +217,14 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
     private WriteOp BeginPlainWrite(int node, Key key, int timeouts)
     {
         var name = workload.NewName().Name;
-        var options = new WriteOptions { Timeout = Plan.WaitTimeout * timeouts, Policy = Replaces(key) ? ConflictPolicy.LastWriteWins : null };
-        var expiry = PickExpiry(node) is { } end ? DateTimeOffset.FromUnixTimeMilliseconds(end.ToUnixTimeMilliseconds()) : default(DateTimeOffset?);
+        var options = new WriteOptions
+        {
+            Timeout = Plan.WaitTimeout * timeouts,
+            Policy = Replaces(key) ? ConflictPolicy.LastWriteWins : null,
+        };
+        var expiry = PickExpiry(node) is { } end
+            ? DateTimeOffset.FromUnixTimeMilliseconds(end.ToUnixTimeMilliseconds())
+            : default(DateTimeOffset?);
         var write = History.BeginWrite(number, node, key, name, History.Payload(name, PickSize()), options, seen: null, expiry);
         write.Timeouts = timeouts;
         return write;

@@ -180,7 +180,9 @@ public sealed partial class TidyTests
     )]
     private static partial Regex OutsideWorld();
 
-    [GeneratedRegex(@"^using Toystore\.(Core\.Voting|Node\.(Jobs|Requests|Rounds|Routing|Voting));|\b[eE]ngine[!?]?\.(Commands|Votes|BatchAfter)\b")]
+    [GeneratedRegex(
+        @"^using Toystore\.(Core\.Voting|Node\.(Jobs|Requests|Rounds|Routing|Voting));|\b[eE]ngine[!?]?\.(Commands|Votes|BatchAfter)\b"
+    )]
     private static partial Regex BallotEngineUse();
 
     [GeneratedRegex(@"\b(TODO|FIXME|HACK|XXX)\b|NotImplementedException|Skip\s*=\s*""")]
