@@ -87,15 +87,14 @@ internal sealed class PlainPipeline(IClusterUnderTest cluster, History history, 
             return outcome;
         }
 
-        // The node counts a fallback only for a read that is ordered with atomic operations.
+        // A stand-in answers only if it has the key. The node counts that only for a read that is ordered with atomic operations.
         var quorums = history.Groups.QuorumsOf(read.Key, group);
-        var isOrdered = group == Group.Voters && quorums.Overlap;
-        var mayBeSloppy = isOrdered ? HasFallenBack : !(cluster.TogetherSince + TimeSpan.FromSeconds(1) < read.SentAt);
+        var mayBeSloppy = HasFallenBack || group != Group.Voters || !quorums.Overlap;
         var hasStandIns = history.IsElastic || cluster.Nodes > quorums.Copies;
         var isFound = outcome is ReadOutcome.Found;
         return outcome with
         {
-            StandIns = mayBeSloppy && hasStandIns ? read.Needed : 0,
+            StandIns = mayBeSloppy && hasStandIns ? Math.Min(read.Needed, history.Ledger.KeepersSince(read.Key, read.Begin)) : 0,
             MayBeStale = connection.Degraded.StaleReads != _before.StaleReads && StaleReads.MayAnswer(cluster, isFound, group),
         };
     }
