@@ -7,8 +7,8 @@ namespace Toystore.Simulation.Oracles;
 
 /// <summary>
 /// Promise 1, at the time of the acknowledgement: the reported number of members hold the write or a successor, synced if that was
-/// requested. They are owners, or stand-ins for one owner each. A disk that lost the write during the request still counts. A write that may be
-/// written behind is judged by the reads that follow it, and by the final copies.
+/// requested. They are owners, or stand-ins for one owner each. A disk that lost the write during the request still counts.
+/// A write that may be written behind is judged by the reads that follow it, and by the final copies.
 /// </summary>
 internal sealed class DurableWhenTold(IClusterUnderTest cluster, History history) : IOracle
 {

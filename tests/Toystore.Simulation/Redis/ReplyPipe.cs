@@ -6,7 +6,7 @@ using Toystore.Commands;
 
 namespace Toystore.Simulation.Redis;
 
-/// <summary>The bytes that a node writes to a Redis client, which reads them as soon as they are flushed, and parses them as RESP2.</summary>
+/// <summary>The bytes that a node writes to a Redis client, which parses them as RESP2 as soon as they are flushed.</summary>
 /// <param name="take">Takes each whole reply.</param>
 internal sealed class ReplyPipe(Action<Reply> take) : PipeWriter
 {

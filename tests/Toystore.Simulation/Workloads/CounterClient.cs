@@ -8,7 +8,7 @@ using Toystore.Simulation.Redis;
 
 namespace Toystore.Simulation.Workloads;
 
-/// <summary>A client of counters that merge: it sends one request at a time, through any node, over Redis or <see cref="IToystore"/>.</summary>
+/// <summary>A client of counters that merge: it sends one request at a time, through any node, over Redis or .NET.</summary>
 internal sealed class CounterClient(int client, IClusterUnderTest cluster, CounterHistory history, Chance chance)
 {
     private static readonly ReadOptions Reading = new() { Policy = ConflictPolicy.LastWriteWins, OmitsContext = true };

@@ -191,14 +191,14 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
             return;
         }
 
-        // What a batch does not answer becomes a single request, which has all the time once more. A second write of a key waits for all
-        // requests before it.
-        var timeouts = 2;
+        // What a batch does not answer becomes a single request, which has all the time once more. A request may begin only when all
+        // before it have ended: a second write of a key always does, and any other if the node is slow.
         var requests = new List<Operation>();
         for (var count = chance.Hits(0.3) ? 1 : chance.Next(2, TogetherMax + 1); requests.Count < count && keys.Count > 0; )
         {
             var next = chance.Pick(keys);
             keys.Remove(next);
+            var timeouts = 2 * (requests.Count + 1);
             requests.Add(
                 chance.Hits(0.5) && !Replaces(next) // a plain read would hide a value that was not replaced
                     ? History.BeginRead(number, node, next, new ReadOptions { Timeout = Plan.WaitTimeout * timeouts })
@@ -206,8 +206,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
             );
             if (requests[^1] is WriteOp && chance.Hits(0.1))
             {
-                timeouts += 2;
-                requests.Add(BeginPlainWrite(node, next, timeouts));
+                requests.Add(BeginPlainWrite(node, next, timeouts + 2));
             }
         }
 
