@@ -1,5 +1,6 @@
 using Toystore.Commands;
 using Toystore.Simulation.Redis;
+using Toystore.Simulation.Workloads;
 using Toystore.Simulation.Worlds;
 
 namespace Toystore.Tests.Simulation.Redis;
@@ -7,13 +8,15 @@ namespace Toystore.Tests.Simulation.Redis;
 /// <summary>Simulated clients at the real Redis endpoint.</summary>
 public sealed class RedisConnectionTests
 {
+    private const string K = $"{OrderPlan.Prefix}k"; // the oracles of plain writes leave such keys alone
+
     [Fact]
     public void A_pipeline_gets_its_replies_in_order() =>
         Run(static async world =>
         {
             using var connection = await world.ConnectAsync(0);
             var replies = await Task.WhenAll(
-                connection!.Send([Words.Of("set", "a", 1), .. RedisConnection.Transaction(Words.Of("incr", "a")), Words.Of("get", "b")])
+                connection!.Send([Words.Of("set", K, 1), .. RedisConnection.Transaction(Words.Of("incr", K)), Words.Of("get", "b")])
             );
 
             Assert.Equal([Reply.Ok, Reply.Ok, new Reply.Simple("QUEUED")], replies[..3]);
@@ -27,7 +30,7 @@ public sealed class RedisConnectionTests
         {
             using var connection = await world.ConnectAsync(0);
             var began = world.Loop.Now;
-            var replies = await Task.WhenAll(connection!.Send([Words.Of("blpop", "list", 60), Words.Of("incr", "a")]));
+            var replies = await Task.WhenAll(connection!.Send([Words.Of("blpop", "list", 60), Words.Of("incr", K)]));
 
             Assert.Equal([Reply.NullArray.Instance, Reply.One], replies);
             Assert.InRange(TimeSpan.FromTicks(world.Loop.Now - began).TotalSeconds, 59, 62);
