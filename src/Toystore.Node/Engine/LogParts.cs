@@ -177,7 +177,7 @@ internal sealed class LogParts
             loader,
             entries,
             behind,
-            new Cutter(Log, backlog, entries, behind, receipts, _owners, cluster, time),
+            new Cutter(Log, backlog, entries, behind, receipts, _owners, cluster, seams.Intervals.BetweenCuts, time),
             new VoterChanges(Log, cluster, _rank, IsRunningAsync, ChangeVotersAsync, time),
             _basis.Clock
         );

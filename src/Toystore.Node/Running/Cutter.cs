@@ -21,16 +21,16 @@ internal sealed class Cutter(
     Receipts receipts,
     OwnerCalls calls,
     CurrentCluster cluster,
+    TimeSpan interval,
     TimeProvider time
 )
 {
     private const long EarlyAfterBytes = 32 << 20;
 
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan StreamWait = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ReportWait = TimeSpan.FromSeconds(1);
 
-    private Deadline _nextAt = Deadline.After(Interval, time);
+    private Deadline _nextAt = Deadline.After(interval, time);
     private long _bytesAtLastTry;
     private long _bytesAtLastCut = -1; // the log has more to cut if it has grown since
     private Step _step = new Step.Idle();
@@ -58,7 +58,7 @@ internal sealed class Cutter(
 
     private void Choose()
     {
-        _nextAt = Deadline.After(Interval, time);
+        _nextAt = Deadline.After(interval, time);
         _bytesAtLastTry = entries.Bytes;
         receipts.ForgetSilent(log.Commit);
         var index = Math.Min(entries.CommittedBefore, behind.FirstUnsealed ?? long.MaxValue);

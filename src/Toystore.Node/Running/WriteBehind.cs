@@ -250,13 +250,15 @@ internal sealed class WriteBehind
 /// <summary>How long a slot stays dirty. The longer it does, the more of its writes replace each other before any is stored.</summary>
 /// <param name="OfKeys">The interval of a slot without element records that have changed.</param>
 /// <param name="OfElements">The interval of any other. The items of a queue mostly come and go within it.</param>
-internal sealed record BehindIntervals(TimeSpan OfKeys, TimeSpan OfElements)
+/// <param name="BetweenCuts">The interval at which the log is cut.</param>
+internal sealed record BehindIntervals(TimeSpan OfKeys, TimeSpan OfElements, TimeSpan BetweenCuts)
 {
-    private static readonly BehindIntervals WithRegions = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(100));
+    private static readonly TimeSpan WithRegions = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The intervals of the product.</summary>
-    public static BehindIntervals Default { get; } = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(5));
+    public static BehindIntervals Default { get; } = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(2));
 
     /// <summary>Returns the intervals under a topology. A region that is cut off goes on from its copies, so they must not lag for long.</summary>
-    public BehindIntervals Under(ClusterSnapshot now) => now.Topology.Regions.IsEmpty ? this : WithRegions;
+    public (TimeSpan OfKeys, TimeSpan OfElements) Under(ClusterSnapshot now) =>
+        now.Topology.Regions.IsEmpty ? (OfKeys, OfElements) : (WithRegions, WithRegions);
 }

@@ -4,6 +4,7 @@ using Toystore.Node;
 using Toystore.Node.Changes;
 using Toystore.Node.Collections;
 using Toystore.Node.Healing;
+using Toystore.Node.Running;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Faults;
 using Toystore.Simulation.Workloads;
@@ -127,6 +128,12 @@ internal sealed record Shape
 
     /// <summary>From this seed on the logs of one disk lose their ends, while another owner of each write stays up.</summary>
     public const ulong FirstCuttingLogs = 39_000_000;
+
+    /// <summary>From this seed on the cluster has a log. Otherwise each seed has the shape of the one that is so much lower.</summary>
+    public const ulong FirstWithLog = 100_000_000;
+
+    /// <summary>The intervals at which the log writes behind; null if the cluster has ballots.</summary>
+    public BehindIntervals? Log { get; private init; }
 
     /// <summary>The first seed of each million in which single writes try a batch; below it they all take the fallback.</summary>
     public const ulong FirstBatched = 500_000;
@@ -317,6 +324,11 @@ internal sealed record Shape
     /// <summary>What a seed chooses.</summary>
     public static Shape Draw(ulong seed)
     {
+        if (seed >= FirstWithLog)
+        {
+            return Draw(seed - FirstWithLog).WithLog(Chance.For(seed, "intervals"));
+        }
+
         var chance = Chance.For(seed, "shape");
         var members = chance.Pick(MembersWeighted);
         var (n, r, w) = chance.Pick(QuorumsWeighted);
@@ -493,8 +505,19 @@ internal sealed record Shape
     public override string ToString() =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"{Members} nodes{(Zones > 1 ? $" in {Zones} zones" : "")}{(IsElastic ? $" and {Joiners} more ({string.Join(" ", Reshaping.Select(each => each.Kind))} every {ReshapePause.TotalSeconds:0.0} s)" : "")}, N={N} R={R} W={W}, order {Settings.Order}, {Settings.WithoutMajority} without a majority, {Work.Clients} clients on {Work.Keys}+{Work.LastWriteKeys} keys{(Replaces ? " (replaced)" : "")} for {Duration.TotalSeconds:0.0} s, timeout {Work.WaitTimeout.TotalMilliseconds:0} ms, wire {WireDelay.TotalMilliseconds:0.00} ms, sync {SyncDelay.TotalMilliseconds:0.00} ms, {Durability.ToString().ToLowerInvariant()}, skew {SkewMax.TotalSeconds:0.0} s, drift {DriftMax:0.000}, {(Shuffles ? "any order" : "in order")}{(BatchesSingleWrites ? ", single writes in batches" : "")}{(LosesDisk ? ", loses a disk" : "")}{(Upgrade is null ? "" : $", {Upgrade}")}{(HintBytesMax == 1 ? ", no hints" : "")}{(Healing.Margin < TimeSpan.FromSeconds(10) ? $", marks {Healing.Margin.TotalSeconds:0.00} s behind" : "")}{(Regions is null ? "" : $"; {Regions}")}{(Collections is null ? "" : $"; {Collections}")}{(Counters is null ? "" : $"; {Counters}")}{(Bank is null ? "" : $"; {Bank}")}{(Order is null ? "" : $"; {Order}")}{(Carts is null ? "" : $"; {Carts}")}{(AllowsStaleReads ? "; stale reads" : "")}{(Backups is null ? "" : $"; {Backups}")}; faults{(FaultReach == FaultReach.Anywhere ? "" : $" at n{Victim + 1}")}: {string.Join(" ", FaultKinds)}"
+            $"{Members} nodes{(Zones > 1 ? $" in {Zones} zones" : "")}{(IsElastic ? $" and {Joiners} more ({string.Join(" ", Reshaping.Select(each => each.Kind))} every {ReshapePause.TotalSeconds:0.0} s)" : "")}, N={N} R={R} W={W}, order {Settings.Order}, {(Log is null ? "" : $"a log that is {Log.OfKeys.TotalMilliseconds:0} ms ahead, ")}{Settings.WithoutMajority} without a majority, {Work.Clients} clients on {Work.Keys}+{Work.LastWriteKeys} keys{(Replaces ? " (replaced)" : "")} for {Duration.TotalSeconds:0.0} s, timeout {Work.WaitTimeout.TotalMilliseconds:0} ms, wire {WireDelay.TotalMilliseconds:0.00} ms, sync {SyncDelay.TotalMilliseconds:0.00} ms, {Durability.ToString().ToLowerInvariant()}, skew {SkewMax.TotalSeconds:0.0} s, drift {DriftMax:0.000}, {(Shuffles ? "any order" : "in order")}{(BatchesSingleWrites ? ", single writes in batches" : "")}{(LosesDisk ? ", loses a disk" : "")}{(Upgrade is null ? "" : $", {Upgrade}")}{(HintBytesMax == 1 ? ", no hints" : "")}{(Healing.Margin < TimeSpan.FromSeconds(10) ? $", marks {Healing.Margin.TotalSeconds:0.00} s behind" : "")}{(Regions is null ? "" : $"; {Regions}")}{(Collections is null ? "" : $"; {Collections}")}{(Counters is null ? "" : $"; {Counters}")}{(Bank is null ? "" : $"; {Bank}")}{(Order is null ? "" : $"; {Order}")}{(Carts is null ? "" : $"; {Carts}")}{(AllowsStaleReads ? "; stale reads" : "")}{(Backups is null ? "" : $"; {Backups}")}; faults{(FaultReach == FaultReach.Anywhere ? "" : $" at n{Victim + 1}")}: {string.Join(" ", FaultKinds)}"
         );
+
+    // Short intervals bring many seals and cuts into the few seconds of faults. A long one shows who reads copies without asking the log.
+    private Shape WithLog(Chance chance)
+    {
+        var interval = TimeSpan.FromMilliseconds(chance.Pick([5, 20, 20, 100, 100, 1000, 1000, 12_000]));
+        return this with
+        {
+            Log = new BehindIntervals(interval, 5 * interval, BetweenCuts: 2 * interval),
+            Settings = Settings with { Order = CommandOrder.All },
+        };
+    }
 
     private static List<FaultKind> FaultKindsOf(Chance chance, bool losesDisk)
     {

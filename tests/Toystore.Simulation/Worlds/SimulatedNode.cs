@@ -7,6 +7,7 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
+using Toystore.Node.Running;
 using Toystore.Node.Runtime;
 using Toystore.Simulation.Ballots;
 using Toystore.Simulation.Chances;
@@ -149,6 +150,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                         BatchesSingleWrites = world.Shape.BatchesSingleWrites,
                         PromptHintsMax = world.Shape.PromptHintsMax,
                         BallotsAhead = BallotEngine.AheadOf(world.Shape.Bank),
+                        Intervals = world.Shape.Log ?? BehindIntervals.Default,
                         Reads = world.Read,
                         Boot = new Guid(_boots, (short)index, 0, new byte[8]),
                         Process = () => new ProcessFigures(index + 1, 0, 0, 0),
@@ -158,6 +160,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                         {
                             LevelToFound = world.Shape.Upgrade?.From ?? ClusterLevel.Newest,
                             FoundsMixed = true, // so that a few keys meet many combinations of owners
+                            FoundsWithLog = world.Shape.Log is not null,
                             SettingsToFound = world.Shape.Settings,
                             PolicyToFound = ConflictPolicy.Siblings, // a shape that replaces says so in its options
                             Swim = world.Options.Membership.Over(world.Options.Network),

@@ -182,6 +182,8 @@ internal sealed class World : IClusterUnderTest
 
     public WriteDurability Durability => Shape.Durability;
 
+    public TimeSpan WriteBehindMax => Shape.Log?.OfElements + TimeSpan.FromSeconds(1) ?? TimeSpan.Zero;
+
     public TimeSpan ClockSkewMax => Options.ClockSkewMax;
 
     // Batches do not count against RequestsMax. That of a client has eight keys at most, as many as a task has entries.
