@@ -4,6 +4,7 @@ using Toystore.EndToEnd.Processes;
 namespace Toystore.EndToEnd.Console;
 
 /// <summary>One click is one action, and the keyboard keeps its place, in a real browser.</summary>
+[FullCheck]
 public sealed class OneClickTests : RealProcessTests
 {
     // The page's own clock spaces the clicks, because a busy machine could stretch a pause between two calls of the test. The second one
@@ -84,6 +85,7 @@ public sealed class OneClickTests : RealProcessTests
 
         // This button is disabled while it works.
         await visit.PressAsync("Zone…");
+        await visit.SeesAsync(visit.Page.Locator(".mud-dialog:focus-within")); // a dialog takes the focus a moment after it opens
         await visit.PressAsync("Show the plan");
         await visit.SeesAsync("Nothing to change.");
         await Assertions.Expect(visit.Button("Show the plan")).ToBeFocusedAsync(new() { Timeout = (float)Browser.Limit.TotalMilliseconds });

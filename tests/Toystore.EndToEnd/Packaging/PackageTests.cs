@@ -243,7 +243,7 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
         var first = Keep(feed.Start("Toystore.Locks", "1000"));
         await Polling.UntilAsync(
             "the first holds the lock",
-            () => first.Text.Contains('\n', StringComparison.Ordinal) || !server.IsRunning,
+            () => first.Text.Contains("Holding the lock", StringComparison.Ordinal) || !server.IsRunning,
             Cancel
         );
         first.Pause();
@@ -261,6 +261,7 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
     }
 
     [Fact]
+    [FullCheck]
     public async Task A_trimmed_application_logs_in_and_uses_the_client_the_cache_and_a_lock()
     {
         var program = await feed.PublishTrimmedAsync(TrimmedProgram);
