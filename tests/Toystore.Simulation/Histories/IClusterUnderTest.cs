@@ -71,6 +71,9 @@ internal interface IClusterUnderTest
     /// <summary>True if an acknowledged write may reach the copies later (<see cref="WriteBehindMax"/>).</summary>
     bool WritesBehind => WriteBehindMax > TimeSpan.Zero;
 
+    /// <summary>True if nodes take so few requests at once that they may stop reading a pipeline until its earlier requests end.</summary>
+    bool MayPausePipelines => false;
+
     /// <summary>How far clocks may be apart before a reading is not adopted.</summary>
     TimeSpan ClockSkewMax { get; }
 

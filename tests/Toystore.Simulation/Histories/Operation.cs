@@ -38,6 +38,21 @@ internal abstract class Operation(int client, int node, Key key)
     /// <summary>When it was sent last, in the world's time.</summary>
     public TimeSpan SentAt { get; set; }
 
+    /// <summary>The earlier request of its pipeline that may have to end before this one begins; null if it begins when it arrives.</summary>
+    public Operation? Behind { get; set; }
+
+    /// <summary>When its timeout began at the latest, in the world's time; null while the request that it is behind is pending.</summary>
+    public TimeSpan? TimedFrom =>
+        Behind switch
+        {
+            null => SentAt,
+            { IsPending: true } => null,
+            _ => Behind.EndedAt,
+        };
+
+    /// <summary>True if its pipeline has a global key. Its reply may then wait for that key's, since they are sent together.</summary>
+    public bool IsBesideGlobalKey { get; set; }
+
     /// <summary>When it ended, in the world's time.</summary>
     public TimeSpan EndedAt { get; set; }
 

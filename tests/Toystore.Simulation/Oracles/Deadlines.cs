@@ -6,6 +6,7 @@ namespace Toystore.Simulation.Oracles;
 
 /// <summary>
 /// Every request ends by its timeout, whatever hangs, even if only as "unknown" or "unavailable". The pauses of its own node do not count.
+/// A pipelined request that has to wait for an earlier one gets its time when that one has ended.
 /// </summary>
 internal sealed class Deadlines(IClusterUnderTest cluster) : IOracle
 {
@@ -29,12 +30,12 @@ internal sealed class Deadlines(IClusterUnderTest cluster) : IOracle
 
     private void Check(Operation operation)
     {
-        if (TimeOf(operation) is not { } time)
+        if (TimeOf(operation) is not { } time || operation.TimedFrom is not { } from)
         {
             return;
         }
 
-        var waited = TimeSpan.FromTicks(cluster.Loop.Now) - operation.SentAt - cluster.PausedSince(operation.Node, operation.SentAt);
+        var waited = TimeSpan.FromTicks(cluster.Loop.Now) - from - cluster.PausedSince(operation.Node, from);
         if (waited > (time * Slowness) + Slack)
         {
             cluster.Violations.Add(

@@ -22,17 +22,17 @@ internal sealed class LateWrites(IClusterUnderTest cluster) : IOracle
 
     public void FirstStored(StoredDot stored, WriteOp? write)
     {
-        if (write is not { IsPending: false } || write.Options.Timeout is not { } timeout)
+        if (write is not { IsPending: false, TimedFrom: { } from } || write.Options.Timeout is not { } timeout)
         {
             return;
         }
 
         // Its client may have lost the connection before the time was up, and a clock may have jumped since.
-        var left = write.SentAt + timeout - write.EndedAt;
+        var left = from + timeout - write.EndedAt;
         var latest =
             write.LatestClockAtEnd + ((left > TimeSpan.Zero ? left : TimeSpan.Zero) * Fastness) + Slack + (write.EndedAt * Silence);
         var minted = stored.Sibling.Dot.Time.Physical.ToDateTimeOffset();
-        if (minted > latest && TimeSpan.FromTicks(cluster.Loop.Now) > write.SentAt + timeout)
+        if (minted > latest && TimeSpan.FromTicks(cluster.Loop.Now) > from + timeout)
         {
             cluster.Violations.Add(
                 FailureKind.Causality,

@@ -37,7 +37,7 @@ internal sealed class LocalRequests(IClusterUnderTest cluster) : IOracle
     private static string? ProblemOf(Operation operation, TimeSpan delay) =>
         operation switch
         {
-            _ when operation.EndedAt - operation.SentAt >= delay => "waited for another region",
+            { IsBesideGlobalKey: false } when operation.EndedAt - operation.SentAt >= delay => "waited for another region",
             ReadOp { IsAnswered: true, Outcome.MayBeStale: false } => null,
             WriteOp { Outcome: WriteOutcome.Done { StandIns: 0 } or WriteOutcome.NotDone { Reason: NotDoneReason.TooManySiblings } } =>
                 null,

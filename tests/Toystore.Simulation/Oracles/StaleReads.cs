@@ -12,8 +12,8 @@ namespace Toystore.Simulation.Oracles;
 internal sealed class StaleReads(IClusterUnderTest cluster) : IOracle
 {
     /// <summary>
-    /// True if a stale answer to a Redis client's read would be allowed. Such an answer has no mark, so where it is not allowed, the other
-    /// oracles hold it to all that a quorum promises.
+    /// True if a stale answer to a Redis client's read would be allowed. Such an answer has no mark, and is known only if the node had no
+    /// other client meanwhile. Where it is neither known nor allowed, the other oracles hold it to all that a quorum promises.
     /// </summary>
     public static bool MayAnswer(IClusterUnderTest cluster, bool isFound, Group group = default) =>
         cluster is { AllowsStaleReads: true, HasSlowNodes: false } && (isFound || (cluster.Regions is not null && !group.IsLocal));
@@ -22,14 +22,16 @@ internal sealed class StaleReads(IClusterUnderTest cluster) : IOracle
     {
         var problem = operation switch
         {
-            not ReadOp { Outcome.MayBeStale: true } => null,
+            not (ReadOp { Outcome.MayBeStale: true } or CommandOp { MayBeStale: true }) => null,
             _ when cluster.HasSlowNodes => "its majority was only slow",
             ReadOp { Options: { Sloppy: not false, R: 1 } } when MayHaveFallenBack(operation) => null,
             ReadOp { Options: { Sloppy: not false, R: 1 }, Outcome: ReadOutcome.NotFound } => null,
             _ when !cluster.AllowsStaleReads => "the setting is off",
             ReadOp { Options: { Sloppy: false } or { R: not null } } => "it asked for a quorum",
+            CommandOp { Kind: not CommandKind.Read } => "it is no plain read",
             _ when MayHaveFallenBack(operation) => null,
-            ReadOp { Outcome: ReadOutcome.NotFound } => "it says that the key does not exist",
+            ReadOp { Outcome: ReadOutcome.NotFound } or CommandOp { Told: Told.Done, Shown.Count: 0, Number: 0 } =>
+                "it says that the key does not exist",
             _ => null,
         };
         if (problem is not null)

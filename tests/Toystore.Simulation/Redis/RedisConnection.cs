@@ -21,19 +21,23 @@ internal sealed class RedisConnection : IDisposable
     private readonly EventLoop _loop;
     private readonly Chance _chance;
     private readonly NodeCounters _counters;
+    private readonly ClientCalls _calls;
     private readonly Action<RedisConnection> _release;
     private readonly ArrivalPipe _requests = new();
     private readonly Queue<TaskCompletionSource<Reply?>> _unanswered = new();
+    private (long? Call, long StaleReads, long Fallbacks) _atSending; // of the last pipeline
 
     /// <param name="loop">The world's loop.</param>
     /// <param name="chance">Decides where the bytes of a pipeline are split.</param>
     /// <param name="counters">The node's counters.</param>
+    /// <param name="calls">The calls of the node's clients, where each pipeline counts as one.</param>
     /// <param name="release">Takes the connection back when its client is done.</param>
-    public RedisConnection(EventLoop loop, Chance chance, NodeCounters counters, Action<RedisConnection> release)
+    public RedisConnection(EventLoop loop, Chance chance, NodeCounters counters, ClientCalls calls, Action<RedisConnection> release)
     {
         _loop = loop;
         _chance = chance;
         _counters = counters;
+        _calls = calls;
         _release = release;
         NodeSide = new Pipes(_requests, new ReplyPipe(Take));
     }
@@ -47,10 +51,14 @@ internal sealed class RedisConnection : IDisposable
     /// <summary>The receiver of what arrives while no request is open: the messages of a subscription.</summary>
     public Action<Reply>? Pushed { get; set; }
 
-    /// <summary>
-    /// The node's metrics of answers without a quorum. A Redis reply does not say that it is one, but it cannot be unless these have risen.
-    /// </summary>
-    public (long StaleReads, long Fallbacks) Degraded => (_counters.StaleReads, _counters.Fallbacks);
+    /// <summary>True if the node has counted a fallback since the last pipeline was sent. A Redis reply does not say that it is one.</summary>
+    public bool MayHaveFallenBack => _counters.Fallbacks != _atSending.Fallbacks;
+
+    /// <summary>True if the node has counted a stale read since the last pipeline was sent. A Redis reply does not say that either.</summary>
+    public bool MayHaveReadStale => _counters.StaleReads != _atSending.StaleReads;
+
+    /// <summary>True if the node has counted a stale read since the last pipeline was sent, and has had no other client.</summary>
+    public bool HasReadStale => MayHaveReadStale && _calls.WasAlone(_atSending.Call);
 
     /// <summary>Returns the requests of a transaction.</summary>
     public static Words[] Transaction(params IEnumerable<Words> commands) => [Words.Of("multi"), .. commands, Words.Of("exec")];
@@ -67,6 +75,7 @@ internal sealed class RedisConnection : IDisposable
             return [.. requests.Select(static _ => Task.FromResult<Reply?>(null))];
         }
 
+        _atSending = (_calls.Begin(), _counters.StaleReads, _counters.Fallbacks);
         var bytes = new ArrayBufferWriter<byte>();
         foreach (var request in requests)
         {
@@ -89,9 +98,9 @@ internal sealed class RedisConnection : IDisposable
     public void Break()
     {
         IsBroken = true;
-        while (_unanswered.TryDequeue(out var waiting))
+        while (_unanswered.Count > 0)
         {
-            EventLoop.Outside(() => waiting.SetResult(null));
+            AnswerNext(null);
         }
     }
 
@@ -106,14 +115,25 @@ internal sealed class RedisConnection : IDisposable
 
     private void Take(Reply reply)
     {
-        if (_unanswered.TryDequeue(out var waiting))
+        if (_unanswered.Count > 0)
         {
-            EventLoop.Outside(() => waiting.SetResult(reply));
+            AnswerNext(reply);
         }
         else if (!IsBroken)
         {
             (Pushed ?? throw new InvalidOperationException($"Nobody has asked for the reply {reply}."))(reply);
         }
+    }
+
+    private void AnswerNext(Reply? reply)
+    {
+        var waiting = _unanswered.Dequeue();
+        if (_unanswered.Count == 0)
+        {
+            _calls.End();
+        }
+
+        EventLoop.Outside(() => waiting.SetResult(reply));
     }
 
     private sealed record Pipes(PipeReader Input, PipeWriter Output) : IDuplexPipe;

@@ -23,16 +23,18 @@ internal sealed class RedisEndpoint
     private readonly Life _life;
     private readonly Chance _chance;
     private readonly NodeCounters _counters;
+    private readonly ClientCalls _calls;
     private readonly SynchronizationContext _context;
     private readonly Lazy<ConnectionHandler> _door; // created in the process, since it starts work there
     private readonly Stack<RedisConnection> _idle = new();
 
-    public RedisEndpoint(World world, Life life, NodeLifetime running, NodeSeams seams, Chance chance)
+    public RedisEndpoint(World world, Life life, NodeLifetime running, NodeSeams seams, ClientCalls calls, Chance chance)
     {
         _world = world;
         _life = life;
         _chance = chance;
         _counters = running.Engine!.Counters;
+        _calls = calls;
         _context = chance.Hits(0.75) ? new SimulatedSocketLoop(life) : life; // only Linux has socket loops
         var node = new ToystoreNode(world.Options, running, seams);
         var options = RespDoorOptions.Of(world.Options) with
@@ -55,7 +57,7 @@ internal sealed class RedisEndpoint
             }
         }
 
-        var connection = new RedisConnection(_life.Loop, _chance, _counters, _idle.Push);
+        var connection = new RedisConnection(_life.Loop, _chance, _counters, _calls, _idle.Push);
         _ = ServeAsync(connection);
         return await connection.AskAsync(Words.Of("ping")) is null ? null : connection;
     }

@@ -215,14 +215,9 @@ internal sealed class CollectionClient(int client, IClusterUnderTest cluster, Co
     private async Task<CommandOp> SendAsync(CommandOp command, Words[] requests)
     {
         using var connection = await cluster.ConnectAsync(_node);
-        var before = connection?.Degraded;
         history.Begin(command);
         var reply = connection is null ? null : await connection.AskAsync(requests);
-        command.MayBeStale =
-            command.Kind == CommandKind.Read
-            && reply is Reply.Array(var shown)
-            && connection!.Degraded.StaleReads != before!.Value.StaleReads
-            && StaleReads.MayAnswer(cluster, isFound: shown.Count > 0);
+        command.MayBeStale = reply is not null && MayBeStale(command, reply, connection!);
         if (command.MayBeStale && client == Operation.LastReader)
         {
             reply = Errors.Of(ErrorCause.Transient, "the answer may be stale");
@@ -231,4 +226,13 @@ internal sealed class CollectionClient(int client, IClusterUnderTest cluster, Co
         history.End(command, reply);
         return command;
     }
+
+    private bool MayBeStale(CommandOp command, Reply reply, RedisConnection connection) =>
+        connection.HasReadStale
+        || (
+            connection.MayHaveReadStale
+            && command.Kind == CommandKind.Read
+            && reply is Reply.Array(var shown)
+            && StaleReads.MayAnswer(cluster, isFound: shown.Count > 0)
+        );
 }

@@ -8,17 +8,14 @@ namespace Toystore.Simulation.Workloads;
 /// <summary>Sends plain reads and writes together, as <c>GET</c> and <c>SET</c>, and notes their outcomes in the history.</summary>
 /// <remarks>
 /// A Redis reply does not say who has served it. So each counts as that of a strict quorum, unless the disks or the node's metrics
-/// (<see cref="RedisConnection.Degraded"/>) show that it may not be.
+/// show that it may not be.
 /// </remarks>
-internal sealed class PlainPipeline(IClusterUnderTest cluster, History history, RedisConnection connection)
+internal sealed class PlainPipeline(IClusterUnderTest cluster, History history, RedisConnection connection, List<Operation> requests)
 {
-    private readonly (long StaleReads, long Fallbacks) _before = connection.Degraded;
-
-    private bool HasFallenBack => connection.Degraded.Fallbacks != _before.Fallbacks;
-
-    /// <summary>Sends requests that have begun in the history, and ends each of them.</summary>
-    public async Task RunAsync(List<Operation> requests)
+    /// <summary>Sends the requests, which have begun in the history, and ends each of them.</summary>
+    public async Task RunAsync()
     {
+        NoteWaits();
         foreach (var (request, answering) in requests.Zip(connection.Send(requests.ConvertAll(WordsOf))))
         {
             var reply = await answering;
@@ -43,6 +40,18 @@ internal sealed class PlainPipeline(IClusterUnderTest cluster, History history, 
 
     private static bool IsRefusal(Reply.Error error) => error.Text.Split(' ')[0] is "CLUSTERDOWN" or "TRYAGAIN" or "OOM" or "READONLY";
 
+    // A second write of a key waits for all earlier requests, and the later ones begin with it. An overloaded node may make any one wait.
+    private void NoteWaits()
+    {
+        foreach (var (earlier, request) in requests.Zip(requests.Skip(1)))
+        {
+            request.Behind = request.Key == earlier.Key || cluster.MayPausePipelines ? earlier : earlier.Behind;
+        }
+
+        var hasGlobalKey = requests.Exists(request => !history.Groups.Of(request.Key, request.Node).IsLocal);
+        requests.ForEach(request => request.IsBesideGlobalKey = hasGlobalKey);
+    }
+
     private WriteOutcome? OutcomeOf(WriteOp write, Reply? reply) =>
         reply switch
         {
@@ -55,7 +64,7 @@ internal sealed class PlainPipeline(IClusterUnderTest cluster, History history, 
 
     private WriteOutcome.Done DoneOf(WriteOp write)
     {
-        if (cluster.Regions is not null && !write.Group.IsLocal && HasFallenBack)
+        if (cluster.Regions is not null && !write.Group.IsLocal && connection.MayHaveFallenBack)
         {
             var inRegion = Math.Min(write.Needed, history.Groups.QuorumsOf(write.Key, history.Groups.RegionOf(write.Node)).Writes);
             return new WriteOutcome.Done(default, inRegion, write.Durability) { StandIns = inRegion };
@@ -82,20 +91,21 @@ internal sealed class PlainPipeline(IClusterUnderTest cluster, History history, 
     private ReadOutcome Marked(ReadOp read, ReadOutcome outcome)
     {
         var group = history.Groups.Of(read.Key, read);
+        var isStale = connection.HasReadStale && requests.OfType<ReadOp>().Count() == 1;
         if (group.IsLocal && cluster.Regions!.AreHealthyWithin)
         {
-            return outcome;
+            return outcome with { MayBeStale = isStale };
         }
 
         // A stand-in answers only if it has the key. The node counts that only for a read that is ordered with atomic operations.
         var quorums = history.Groups.QuorumsOf(read.Key, group);
-        var mayBeSloppy = HasFallenBack || group != Group.Voters || !quorums.Overlap;
+        var mayBeSloppy = connection.MayHaveFallenBack || group != Group.Voters || !quorums.Overlap;
         var hasStandIns = history.IsElastic || cluster.Nodes > quorums.Copies;
         var isFound = outcome is ReadOutcome.Found;
         return outcome with
         {
             StandIns = mayBeSloppy && hasStandIns ? Math.Min(read.Needed, history.Ledger.KeepersSince(read.Key, read.Begin)) : 0,
-            MayBeStale = connection.Degraded.StaleReads != _before.StaleReads && StaleReads.MayAnswer(cluster, isFound, group),
+            MayBeStale = isStale || (connection.MayHaveReadStale && StaleReads.MayAnswer(cluster, isFound, group)),
         };
     }
 }

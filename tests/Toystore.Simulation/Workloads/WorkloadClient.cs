@@ -171,9 +171,13 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
             return;
         }
 
-        // Replies come in order, so one for a local key would wait for the other regions behind one for a global key.
-        var group = History.Groups.Of(chance.Pick(keys), node);
-        keys.RemoveAll(each => History.Groups.Of(each, node) != group);
+        // Only a pipeline without global keys shows whether a local key waits for another region.
+        if (cluster.Regions is not null && chance.Hits(0.5))
+        {
+            var group = History.Groups.Of(chance.Pick(keys), node);
+            keys.RemoveAll(each => History.Groups.Of(each, node) != group);
+        }
+
         if (!chance.Hits(Plan.Astray))
         {
             var owner = OwnerOf(chance.Pick(keys));
@@ -191,41 +195,35 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
             return;
         }
 
-        // What a batch does not answer becomes a single request, which has all the time once more. A request may begin only when all
-        // before it have ended: a second write of a key always does, and any other if the node is slow.
         var requests = new List<Operation>();
         for (var count = chance.Hits(0.3) ? 1 : chance.Next(2, TogetherMax + 1); requests.Count < count && keys.Count > 0; )
         {
             var next = chance.Pick(keys);
             keys.Remove(next);
-            var timeouts = 2 * (requests.Count + 1);
             requests.Add(
                 chance.Hits(0.5) && !Replaces(next) // a plain read would hide a value that was not replaced
-                    ? History.BeginRead(number, node, next, new ReadOptions { Timeout = Plan.WaitTimeout * timeouts })
-                    : BeginPlainWrite(node, next, timeouts)
+                    ? History.BeginRead(number, node, next, new ReadOptions { Timeout = Plan.WaitTimeout * 2 })
+                    : BeginPlainWrite(node, next)
             );
             if (requests[^1] is WriteOp && chance.Hits(0.1))
             {
-                requests.Add(BeginPlainWrite(node, next, timeouts + 2));
+                requests.Add(BeginPlainWrite(node, next));
             }
         }
 
-        await new PlainPipeline(cluster, History, connection).RunAsync(requests);
+        await new PlainPipeline(cluster, History, connection, requests).RunAsync();
     }
 
-    private WriteOp BeginPlainWrite(int node, Key key, int timeouts)
+    // What a batch does not answer becomes a single request, which has all the time once more.
+    private WriteOp BeginPlainWrite(int node, Key key)
     {
         var name = workload.NewName().Name;
-        var options = new WriteOptions
-        {
-            Timeout = Plan.WaitTimeout * timeouts,
-            Policy = Replaces(key) ? ConflictPolicy.LastWriteWins : null,
-        };
+        var options = new WriteOptions { Timeout = Plan.WaitTimeout * 2, Policy = Replaces(key) ? ConflictPolicy.LastWriteWins : null };
         var expiry = PickExpiry(node) is { } end
             ? DateTimeOffset.FromUnixTimeMilliseconds(end.ToUnixTimeMilliseconds())
             : default(DateTimeOffset?);
         var write = History.BeginWrite(number, node, key, name, History.Payload(name, PickSize()), options, seen: null, expiry);
-        write.Timeouts = timeouts;
+        write.Timeouts = 2;
         return write;
     }
 

@@ -69,6 +69,9 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
         private set;
     }
 
+    /// <summary>The calls of all its clients.</summary>
+    public ClientCalls Calls { get; } = new();
+
     /// <summary>True if it is up and serves Redis clients, which a witness does not.</summary>
     public bool ServesRedis => IsUp && Engine is { Snapshot.IsWitness: false };
 
@@ -165,7 +168,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                         world.Options,
                         seams
                     );
-                    _redis = new(() => new RedisEndpoint(world, life, running, seams, world.For($"redis {index} life {_lives}")));
+                    _redis = new(() => new RedisEndpoint(world, life, running, seams, Calls, world.For($"redis {index} life {_lives}")));
                     await running.StartAsync(CancellationToken.None);
                     if (world.IsElastic || world.Shape.Upgrade is not null)
                     {

@@ -178,6 +178,8 @@ internal sealed class World : IClusterUnderTest
 
     public bool HasSlowNodes => Shape.FaultKinds.Contains(FaultKind.Stall);
 
+    public bool MayPausePipelines => Shape.RequestsMax < 1000; // far more than all clients ever have under way
+
     public bool ExcusesNoDamage => Shape.ExcusesNoDamage;
 
     public WriteDurability Durability => Shape.Durability;
@@ -258,6 +260,7 @@ internal sealed class World : IClusterUnderTest
             return whenGone;
         }
 
+        Nodes[node].Calls.Begin();
         try
         {
             return await life.RunAsync(async () => await ask(engine), whenGone);
@@ -266,6 +269,10 @@ internal sealed class World : IClusterUnderTest
         {
             Violations.Add(FailureKind.NodeThrew, nameof(World), $"{Nodes[node].Id} threw at a client's request: {e}");
             return whenGone;
+        }
+        finally
+        {
+            Nodes[node].Calls.End();
         }
     }
 
