@@ -38,7 +38,7 @@ internal abstract class Operation(int client, int node, Key key)
     /// <summary>When it was sent last, in the world's time.</summary>
     public TimeSpan SentAt { get; set; }
 
-    /// <summary>The earlier request of its pipeline that may have to end before this one begins; null if it begins when it arrives.</summary>
+    /// <summary>The earlier request of its pipeline that may have to end before this one begins; null if it begins at once.</summary>
     public Operation? Behind { get; set; }
 
     /// <summary>When its timeout began at the latest, in the world's time; null while the request that it is behind is pending.</summary>

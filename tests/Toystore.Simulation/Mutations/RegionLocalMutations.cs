@@ -27,7 +27,8 @@ internal static class RegionLocalMutations
                     Requests + "Plain/RequestBatch.cs",
                     "_cluster.For(key) == _cluster",
                     "((IsPlanted && !IsLocal) || _cluster.For(key) == _cluster)"
-                )
+                ),
+                new Edit(Requests + "Plain/OpenBatches.cs", "new Lanes())[kind, isLocal];", "new Lanes())[kind, isLocal && !IsPlanted];")
             ),
             new(
                 "condition-on-local-key",

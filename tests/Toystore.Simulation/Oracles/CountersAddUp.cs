@@ -39,9 +39,8 @@ internal sealed class CountersAddUp(IClusterUnderTest cluster, CommandHistory co
                 && !HasMissedLostWrite(command.Key, versions)
             )
             {
-                Report(
-                    $"An increment is lost: {command} says {count}, beside {other}. {expectations.Holdings(versions.FirstOrDefault()?.Record ?? command.Key)}."
-                );
+                var record = versions.FirstOrDefault()?.Record ?? command.Key;
+                Report($"An increment is lost: {command} says {count}, beside {other}. {expectations.Holdings(record)}.");
             }
         }
     }

@@ -1,6 +1,6 @@
 namespace Toystore.Simulation.Redis;
 
-/// <summary>Counts the calls of a node's clients. If a call was the only one, whatever the node's metrics count meanwhile is about it.</summary>
+/// <summary>Counts the calls of a node's clients. While a call is the only one, whatever the node's metrics count is about it.</summary>
 internal sealed class ClientCalls
 {
     private long _begun;

@@ -51,10 +51,10 @@ internal sealed class RedisConnection : IDisposable
     /// <summary>The receiver of what arrives while no request is open: the messages of a subscription.</summary>
     public Action<Reply>? Pushed { get; set; }
 
-    /// <summary>True if the node has counted a fallback since the last pipeline was sent. A Redis reply does not say that it is one.</summary>
+    /// <summary>True if the node has counted a fallback since the last pipeline was sent. No Redis reply says that it is one.</summary>
     public bool MayHaveFallenBack => _counters.Fallbacks != _atSending.Fallbacks;
 
-    /// <summary>True if the node has counted a stale read since the last pipeline was sent. A Redis reply does not say that either.</summary>
+    /// <summary>True if the node has counted a stale read since the last pipeline was sent. No Redis reply says that either.</summary>
     public bool MayHaveReadStale => _counters.StaleReads != _atSending.StaleReads;
 
     /// <summary>True if the node has counted a stale read since the last pipeline was sent, and has had no other client.</summary>

@@ -429,6 +429,19 @@ public class OracleTests
     }
 
     [Fact]
+    public void The_timeout_of_a_request_that_waits_in_its_pipeline_begins_when_the_earlier_request_ends()
+    {
+        var earlier = _script.Put();
+        _script.History.BeginRead(1, 0, Script.K, new ReadOptions { Timeout = TimeSpan.FromSeconds(1) }).Behind = earlier;
+        Pass(TimeSpan.FromSeconds(2));
+        _script.Unknown(earlier);
+        Pass(TimeSpan.FromSeconds(1));
+        _script.AssertFine();
+        Pass(TimeSpan.FromSeconds(1));
+        _script.AssertFound(FailureKind.Stuck, nameof(Deadlines));
+    }
+
+    [Fact]
     public void A_retry_gets_a_new_timeout()
     {
         var write = _script.History.BeginWrite(1, 0, Script.K, "v1", [], new WriteOptions { Timeout = TimeSpan.FromSeconds(1) }, null);
