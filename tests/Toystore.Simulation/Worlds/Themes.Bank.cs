@@ -57,8 +57,8 @@ internal static partial class Themes
         {
             Durability = needsFsync ? WriteDurability.Fsync : some.Durability,
 
-            // A round may read all its keys at once, each with a call of its own. The last one has three keys for each account.
-            CallsMax = Math.Max(some.CallsMax, 3 * accounts),
+            // A round may read all its keys at once, each with a call of its own. The last has three for each account, and a watched one.
+            CallsMax = Math.Max(some.CallsMax, (3 * accounts) + 1),
             Work = some.Work with
             {
                 Clients = 1,
