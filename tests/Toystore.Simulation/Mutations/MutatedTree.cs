@@ -15,8 +15,10 @@ internal sealed class MutatedTree : IDisposable
         "src/Toystore.Queues",
         "src/Toystore.Storage",
         "src/Toystore.Node",
+        "src/Toystore.Server",
         "src/Toystore.Testing",
         "tests/Toystore.Simulation",
+        "tests/Toystore.Simulation.Resp",
     ];
     private static readonly string[] Files =
     [
