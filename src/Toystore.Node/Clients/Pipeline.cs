@@ -266,7 +266,7 @@ internal sealed class Pipeline(
         {
             // An operation has the whole timeout from the moment that it is its client's first.
             var waited = time.GetElapsedTime(Math.Max(operation.WaitsSince, line.AnsweredAt), now);
-            return waited > TimeoutsOfBatch * limits.Timeout && !operation.GoesAlone ? NoLeader : null;
+            return waited > TimeoutsOfBatch * limits.Timeout && !operation.GoesAlone && job.Deadline is null ? NoLeader : null;
         }
 
         if (reply is Reply.Error && operation.FollowUp?.Follows(job, reply) == true)

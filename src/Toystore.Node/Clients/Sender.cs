@@ -24,7 +24,7 @@ internal sealed class Sender(LeaderFinder finder, BatchService service, NodeRand
     /// <summary>Returns the replies of some operations. Null if no leader was found for a moment, and none of them has run.</summary>
     /// <param name="jobs">The operations.</param>
     /// <param name="kind">The kind of batch.</param>
-    /// <param name="deadline">The time after which no operation may begin.</param>
+    /// <param name="deadline">The end of the wait.</param>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<Reply[]?> RunAsync(Job[] jobs, BatchKind kind, Deadline deadline)
     {
@@ -33,6 +33,7 @@ internal sealed class Sender(LeaderFinder finder, BatchService service, NodeRand
         try
         {
             var writes = Array.Exists(jobs, static job => job.IsWrite);
+            var spare = SpareOf(jobs, deadline);
             var hasOpenTry = false;
             var known = 0L;
             for (var tries = 0; !deadline.HasPassed(time); tries++)
@@ -48,7 +49,7 @@ internal sealed class Sender(LeaderFinder finder, BatchService service, NodeRand
                 }
 
                 known = hasOpenTry ? known : route.Commit;
-                var named = new BatchTry(lane.Id, lane.LastNumber, route.Leader.Term, known, kind != BatchKind.Shared);
+                var named = new BatchTry(lane.Id, lane.LastNumber, route.Leader.Term, known, kind != BatchKind.Shared, spare);
                 var answer = await TryAsync(route, named, jobs, kind, isFirst: tries == 0, deadline);
                 if (answer is BatchAnswer.Ran(var replies, _) && replies.Length == jobs.Length)
                 {
@@ -73,6 +74,22 @@ internal sealed class Sender(LeaderFinder finder, BatchService service, NodeRand
         {
             _lanes.Push(lane);
         }
+    }
+
+    // The leader sends back what has not begun while there is still time for its answer, and before any caller's own deadline.
+    private TimeSpan SpareOf(Job[] jobs, Deadline deadline)
+    {
+        var whole = deadline.Remaining(time);
+        var allowed = whole * 0.75;
+        foreach (var job in jobs)
+        {
+            if (job.Deadline?.Remaining(time) is { } own && own < allowed)
+            {
+                allowed = own;
+            }
+        }
+
+        return whole - allowed;
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]

@@ -30,9 +30,7 @@ internal sealed class Ways(
     OutsideVersions outside,
     Reach reach,
     NodeCounters counters,
-    NodeLimits limits,
-    TimerWheel wheel,
-    TimeProvider time
+    TimerWheel wheel
 ) : IWays
 {
     public async ValueTask<ReadOutcome> ReadAsync(
@@ -106,12 +104,10 @@ internal sealed class Ways(
             return FailureOf(reply, cluster.Electorate!.CommitQuorum);
         }
 
-        // The default timeout starts anew, since finding that the log is out of reach may have used it up.
         counters.CountFallback();
-        var anew = options.Timeout is null ? Deadline.After(limits.TimeoutOf(value?.Bytes.Length ?? 0), time) : deadline;
         return options.DependsOnValue
             ? await writeRouter.AddToShareAsync(cluster, slot, key, options)
-            : await writeRouter.RouteWriteAsync(write with { Deadline = anew });
+            : await writeRouter.RouteWriteAsync(write);
     }
 
     public async ValueTask<ListOutcome?> BeforeListingAsync(Deadline deadline) =>
@@ -122,7 +118,7 @@ internal sealed class Ways(
     private static WriteOutcome FailureOf(Reply reply, int copies) =>
         reply switch
         {
-            Reply.Error { Cause: ErrorCause.Unknown } error => new WriteOutcome.Unknown(copies, 0, error.Detail),
+            Reply.Error { Cause: ErrorCause.Unknown } => new WriteOutcome.Unknown(copies, 0, "No leader has confirmed it in time."),
             Reply.Error { Cause: ErrorCause.DiskFull } error => new WriteOutcome.NotDone(NotDoneReason.DiskFull, error.Detail),
             Reply.Error { Cause: ErrorCause.Unavailable } error => new WriteOutcome.NotDone(NotDoneReason.Unavailable, error.Detail),
             Reply.Error error => Refusals.Transient(error.Detail),

@@ -57,5 +57,8 @@ internal sealed partial class KnownSlots
     private SlotSet FollowedIn(Ring ring) => SlotSet.OwnedBy(ring, _self).Except(SlotSet.OwnedBy(ring.Voters, _self));
 
     // Returns the given slots in which this node votes, and which have other owners. It needs no votes of any other slot.
-    private SlotSet VotedOf(SlotSet slots) => SlotSet.OwnedBy(_ring.Voters, _self).Intersect(_shared).Intersect(slots);
+    private SlotSet VotedOf(SlotSet slots) =>
+        _ring.Topology.Settings.Electorate is null
+            ? SlotSet.OwnedBy(_ring.Voters, _self).Intersect(_shared).Intersect(slots)
+            : new SlotSet();
 }

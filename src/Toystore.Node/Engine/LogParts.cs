@@ -74,9 +74,7 @@ internal sealed class LogParts
             copies.Outside!,
             parts.Reach,
             basis.Counters,
-            basis.Limits,
-            basis.Wheel,
-            seams.Time
+            basis.Wheel
         );
     }
 

@@ -33,6 +33,9 @@ internal sealed class Batch(Job[] jobs, bool isAlone, BatchReceipt receipt)
     public bool IsWrite { get; } = Array.Exists(jobs, static job => job.IsWrite);
 
     /// <summary>The time after which no operation begins, since its client may have given up.</summary>
+    public Deadline BeginBy { get; set; }
+
+    /// <summary>The time at which the sender stops waiting.</summary>
     public Deadline Deadline { get; set; }
 
     /// <summary>The time at which the operations that still wait are sent back; null until one has had to wait.</summary>

@@ -21,10 +21,11 @@ namespace Toystore.Node.Running;
 /// <param name="Term">The only term in which the try may run.</param>
 /// <param name="Known">A length of the log that was committed before any open try of the batch was sent.</param>
 /// <param name="IsAlone">True for the operations of one client, which may wait as long as they need.</param>
-internal readonly record struct BatchTry(ulong Sender, long Number, Term Term, long Known, bool IsAlone)
+/// <param name="Spare">The last part of the call's time, in which no operation may begin any more.</param>
+internal readonly record struct BatchTry(ulong Sender, long Number, Term Term, long Known, bool IsAlone, TimeSpan Spare)
 {
     /// <summary>Reads what <see cref="Write"/> has written.</summary>
-    public static BatchTry Read(ref ByteReader from) => new(from.U64(), from.Long(), from.Term(), from.Long(), from.Bool());
+    public static BatchTry Read(ref ByteReader from) => new(from.U64(), from.Long(), from.Term(), from.Long(), from.Bool(), TimeSpan.FromTicks(from.Long()));
 
     /// <summary>Writes the name.</summary>
     public void Write(ByteWriter to)
@@ -34,6 +35,7 @@ internal readonly record struct BatchTry(ulong Sender, long Number, Term Term, l
         to.Term(Term);
         to.Long(Known);
         to.Bool(IsAlone);
+        to.Long(Spare.Ticks);
     }
 }
 

@@ -45,7 +45,7 @@ internal sealed class Runner(
         Deadline? due = null;
         foreach (var batch in _running.Where(batch => !longRuns.IsRunning(batch)))
         {
-            if (batch.IsSuperseded || batch.Deadline.HasPassed(time))
+            if (batch.IsSuperseded || batch.BeginBy.HasPassed(time))
             {
                 batch.SkipRest(Reply.SendAgain.Instance);
             }
@@ -54,7 +54,7 @@ internal sealed class Runner(
                 Run(batch, endAt);
             }
 
-            due = WriteBehind.Earlier(due, batch.IsFinished ? null : WriteBehind.Earlier(batch.ParkedUntil, batch.Deadline));
+            due = WriteBehind.Earlier(due, batch.IsFinished ? null : WriteBehind.Earlier(batch.ParkedUntil, batch.BeginBy));
         }
 
         workspace.Flush();

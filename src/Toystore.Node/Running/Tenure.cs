@@ -91,6 +91,7 @@ internal sealed class Tenure(
         var isNew = receipt.Batch is null;
         var batch = receipt.Batch ??= new Batch(jobs, named.IsAlone, receipt);
         batch.Deadline = deadline;
+        batch.BeginBy = Deadline.After(deadline.Remaining(clock) - named.Spare, clock);
         batch.Add(waiting);
         if (isNew)
         {

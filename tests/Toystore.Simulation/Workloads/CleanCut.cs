@@ -11,7 +11,7 @@ namespace Toystore.Simulation.Workloads;
 /// <summary>
 /// A partition of a healthy cluster into two sides of at least W nodes each, with no other fault. Once each side has declared the other
 /// dead, both have to go on: every cart takes an item on each side, and every key with an owner on a side is read there. Only R
-/// owners say that a key does not exist.
+/// owners say that a key does not exist, or one that the log vouches for.
 /// </summary>
 internal sealed class CleanCut(World world, FaultDriver faults, int side)
 {
@@ -72,7 +72,7 @@ internal sealed class CleanCut(World world, FaultDriver faults, int side)
             }
 
             if (
-                OwnersAmong(nodes, AbsentOf(index)) < world.Shape.R
+                OwnersAmong(nodes, AbsentOf(index)) < (HasLog(nodes) ? 1 : world.Shape.R)
                 && await RunAsync(node, Words.Of("scard", AbsentOf(index)), Reply.Zero) is null
             )
             {
@@ -89,6 +89,10 @@ internal sealed class CleanCut(World world, FaultDriver faults, int side)
             }
         }
     }
+
+    private bool HasLog(List<int> nodes) =>
+        world.EngineOf(nodes[0])?.Snapshot.Electorate is { } electorate
+        && nodes.Count(node => electorate.Voters.Members.Contains(world.Nodes[node].Id)) >= electorate.CommitQuorum;
 
     private int OwnersAmong(List<int> nodes, Key key) =>
         world.Ring.Owners(Slot.Of(key)).ToArray().Count(owner => nodes.Exists(node => world.Nodes[node].Id == owner));

@@ -202,7 +202,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
             keys.Remove(next);
             requests.Add(
                 chance.Hits(0.5) && !Replaces(next) // a plain read would hide a value that was not replaced
-                    ? History.BeginRead(number, node, next, new ReadOptions { Timeout = Plan.WaitTimeout * 2 })
+                    ? History.BeginRead(number, node, next, new ReadOptions { Timeout = Plan.WaitTimeout * RedisTimeouts })
                     : BeginPlainWrite(node, next)
             );
             if (requests[^1] is WriteOp && chance.Hits(0.1))
@@ -218,12 +218,12 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
     private WriteOp BeginPlainWrite(int node, Key key)
     {
         var name = workload.NewName().Name;
-        var options = new WriteOptions { Timeout = Plan.WaitTimeout * 2, Policy = Replaces(key) ? ConflictPolicy.LastWriteWins : null };
+        var options = new WriteOptions { Timeout = Plan.WaitTimeout * RedisTimeouts, Policy = Replaces(key) ? ConflictPolicy.LastWriteWins : null };
         var expiry = PickExpiry(node) is { } end
             ? DateTimeOffset.FromUnixTimeMilliseconds(end.ToUnixTimeMilliseconds())
             : default(DateTimeOffset?);
         var write = History.BeginWrite(number, node, key, name, History.Payload(name, PickSize()), options, seen: null, expiry);
-        write.Timeouts = 2;
+        write.Timeouts = RedisTimeouts;
         return write;
     }
 
@@ -333,6 +333,9 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
                 ? chance.Next(1, copies + 1)
                 : chance.Pick([1, copies])
             : null;
+
+    // On the log, GET and SET are operations like all other commands, and have their time.
+    private int RedisTimeouts => cluster.WritesBehind ? 5 : 2;
 
     private TimeSpan PickTimeout() =>
         chance.Hits(Plan.Hasty) ? chance.Between(TimeSpan.FromMilliseconds(1), Plan.WaitTimeout / 4) : Plan.WaitTimeout;
