@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using System.Reflection;
@@ -23,6 +24,7 @@ internal sealed class BenchCluster : IAsyncDisposable
     private readonly int _firstPort;
     private readonly int _founders;
     private readonly HttpClient _http = new();
+    private readonly ConcurrentQueue<int> _elected = new(); // the leaders of the log, in order
 
     /// <summary>So many nodes, not started yet, with HTTP doors at <paramref name="firstPort"/> + 1 and so on.</summary>
     public BenchCluster(int nodes, int firstPort, string durability)
@@ -52,6 +54,9 @@ internal sealed class BenchCluster : IAsyncDisposable
 
     /// <summary>True if the nodes present themselves as single Redis servers, which earlier builds cannot.</summary>
     public bool IsStandalone { get; init; }
+
+    /// <summary>True to found the cluster with the replicated log. A build that has none ignores this.</summary>
+    public bool HasLog { get; init; }
 
     /// <summary>More arguments of <c>toystore serve</c>.</summary>
     public string[] Arguments { get; init; } = [];
@@ -137,7 +142,7 @@ internal sealed class BenchCluster : IAsyncDisposable
                     "--durability",
                     "os",
                 ];
-        _nodes[node - 1] = Begin([
+        var info = InfoOf([
             "exec",
             Executable,
             "serve",
@@ -149,10 +154,25 @@ internal sealed class BenchCluster : IAsyncDisposable
             .. IsStandalone ? (string[])["--redis-mode", "standalone"] : [],
             .. Arguments,
             "--log-level",
-            "Warning",
+            HasLog ? "Information" : "Warning",
             "--parent-pid",
             $"{Environment.ProcessId}",
         ]);
+        if (HasLog)
+        {
+            info.Environment["TOYSTORE_TEST_LOG"] = "1";
+        }
+
+        var process = Process.Start(info)!;
+        _nodes[node - 1] = process;
+        process.OutputDataReceived += (_, line) =>
+        {
+            if (HasLog && line.Data?.Contains("This node leads the log", StringComparison.Ordinal) == true)
+            {
+                _elected.Enqueue(node);
+            }
+        };
+        process.BeginOutputReadLine();
     }
 
     /// <summary>One more node, which joins by node 1. Returns its number.</summary>
@@ -168,6 +188,25 @@ internal sealed class BenchCluster : IAsyncDisposable
 
     /// <summary>A file or folder of this name, beside the nodes' own.</summary>
     public string PathOf(string name) => Path.Combine(_folder, name);
+
+    /// <summary>Starts all, waits until they serve and rest, and returns a node that leads neither the log nor the hub's slots.</summary>
+    /// <remarks>Without the log, node 1 is the hub, and every node leads its share of the other slots.</remarks>
+    public async Task<int> StartForFollowerAsync()
+    {
+        await StartAsync();
+        await Client.IncrementAsync("elected"); // waits for a leader
+        await RestAsync();
+        return _elected.LastOrDefault() == 2 ? 3 : 2;
+    }
+
+    /// <summary>Says which nodes have led the log, and whether that spoils a run through <paramref name="follower"/>.</summary>
+    public string DescribeLeaders(int follower) =>
+        _elected.ToArray() switch
+        {
+            [] => $"through n{follower}, without a log",
+            [var leader] when leader != follower => $"through n{follower}, while n{leader} led the log",
+            var leaders => $"through n{follower}, WITH SEVERAL ELECTIONS OR AT THE LEADER: n{string.Join(", n", leaders)}",
+        };
 
     /// <summary>Starts all, and waits until they take requests.</summary>
     public async Task StartAsync()
@@ -260,7 +299,10 @@ internal sealed class BenchCluster : IAsyncDisposable
     }
 
     /// <summary>Starts a .NET program.</summary>
-    public static Process Begin(params string[] args)
+    public static Process Begin(params string[] args) =>
+        Process.Start(InfoOf(args)) ?? throw new InvalidOperationException("dotnet could not be started");
+
+    private static ProcessStartInfo InfoOf(string[] args)
     {
         var info = new ProcessStartInfo("dotnet") { RedirectStandardOutput = true, UseShellExecute = false };
 
@@ -271,7 +313,7 @@ internal sealed class BenchCluster : IAsyncDisposable
             info.ArgumentList.Add(arg);
         }
 
-        return Process.Start(info) ?? throw new InvalidOperationException("dotnet could not be started");
+        return info;
     }
 
     /// <summary>A percentile of a report, in milliseconds.</summary>

@@ -6,14 +6,17 @@ namespace Toystore.Benchmarks;
 internal static class BenchOptions
 {
     /// <summary>Returns an option for a number of 1 or more.</summary>
-    public static Option<int> Count(string name, int usual, string description)
+    public static Option<int> Count(string name, int usual, string description) =>
+        new Option<int>(name) { Description = description, DefaultValueFactory = _ => usual }.AtLeastOne();
+
+    /// <summary>Makes an option refuse numbers below 1.</summary>
+    public static Option<T> AtLeastOne<T>(this Option<T> option)
     {
-        var option = new Option<int>(name) { Description = description, DefaultValueFactory = _ => usual };
         option.Validators.Add(result =>
         {
             if (result.Tokens is [var token] && int.TryParse(token.Value, provider: null, out var count) && count < 1)
             {
-                result.AddError($"{name} must be at least 1.");
+                result.AddError($"{option.Name} must be at least 1.");
             }
         });
         return option;
@@ -30,6 +33,18 @@ internal static class BenchOptions
             Description = "A load to run, instead of all. May be repeated.",
             DefaultValueFactory = _ => names,
         }.AcceptOnlyFromAmong(names);
+
+    /// <summary>Returns the option for the build under test.</summary>
+    public static Option<FileInfo> Dll() =>
+        new Option<FileInfo>("--dll")
+        {
+            Description = "The toystore.dll under test.",
+            DefaultValueFactory = static _ => new FileInfo(BenchCluster.Toystore),
+        }.AcceptExistingOnly();
+
+    /// <summary>Returns an option for the program of another server.</summary>
+    public static Option<string> Server(string name, string usual) =>
+        new(name) { Description = "The server's program: a path, or a name on the PATH.", DefaultValueFactory = _ => usual };
 
     /// <summary>Returns the option that names other builds of Toystore.</summary>
     public static Option<Build[]> Builds() =>

@@ -26,7 +26,9 @@ internal static class EtcdComparison
         var members = new List<Process>();
         try
         {
-            members.AddRange(Enumerable.Range(1, 3).Select(member => StartEtcd(member, cluster.PathOf($"etcd{member}"), durability)));
+            members.AddRange(
+                Enumerable.Range(1, 3).Select(member => StartEtcd("etcd", member, cluster.PathOf($"etcd{member}"), durability))
+            );
             await cluster.StartAsync();
             using var etcd = await LeaderAsync();
             await using var redis = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{cluster.RedisPortOf(1)}");
@@ -126,7 +128,8 @@ internal static class EtcdComparison
 
     private static string AddressOf(int member, bool isForPeers) => $"http://127.0.0.1:{FirstPort + (isForPeers ? 60 : 50) + member}";
 
-    private static Process StartEtcd(int member, string directory, string durability)
+    /// <summary>Starts one of the members 1 to 3.</summary>
+    public static Process StartEtcd(string program, int member, string directory, string durability)
     {
         var clients = AddressOf(member, isForPeers: false);
         var peers = AddressOf(member, isForPeers: true);
@@ -143,10 +146,11 @@ internal static class EtcdComparison
             "--logger=zap",
             "--log-level=fatal",
         ];
-        return Process.Start("etcd", words);
+        return Process.Start(program, words);
     }
 
-    private static async Task<EtcdClient> LeaderAsync()
+    /// <summary>Waits for an election, and returns a client of the leader.</summary>
+    public static async Task<EtcdClient> LeaderAsync()
     {
         for (var attempt = 0; attempt < 30; attempt++)
         {

@@ -28,10 +28,19 @@ internal static class PipelinedLoad
     /// <exception cref="TimeoutException">The server has not replied for a minute.</exception>
     public static double Run(int port, int keys, string[] request, int pipeline, int requests, bool waitsForDisks)
     {
+        var random = new Random();
+        return Run(port, () => random.Next(keys), request, pipeline, waitsForDisks, answered => answered < requests);
+    }
+
+    /// <summary>
+    /// Sends a request, with the key numbers that <paramref name="nextKey"/> returns, and returns the requests per second. After each
+    /// pipeline it tells <paramref name="goesOn"/> how many requests have been answered so far, until that returns false.
+    /// </summary>
+    public static double Run(int port, Func<long> nextKey, string[] request, int pipeline, bool waitsForDisks, Func<long, bool> goesOn)
+    {
         var text = string.Concat(Enumerable.Repeat(Encode(request), pipeline)) + (waitsForDisks ? Encode(["WAITAOF", "1", "1", "0"]) : "");
         var bytes = Encoding.ASCII.GetBytes(text);
         var places = Enumerable.Range(0, text.Length).Where(at => text.AsSpan(at).StartsWith(Any, StringComparison.Ordinal)).ToArray();
-        var random = new Random();
         var busy = new Dictionary<Socket, PipelineReplies>();
         try
         {
@@ -48,17 +57,17 @@ internal static class PipelinedLoad
                 Send(socket);
             }
 
-            var answered = 0;
+            var answered = 0L;
             while (busy.Count > 0)
             {
                 foreach (var socket in Readable(busy.Keys).Where(each => busy[each].Receive(each)))
                 {
-                    if (answered < requests)
+                    if (clock.IsRunning)
                     {
                         answered += pipeline;
                     }
 
-                    if (answered < requests)
+                    if (clock.IsRunning && goesOn(answered))
                     {
                         Send(socket);
                     }
@@ -85,7 +94,7 @@ internal static class PipelinedLoad
         {
             foreach (var place in places)
             {
-                _ = Utf8Formatter.TryFormat(random.Next(keys), bytes.AsSpan(place), out _, new('D', 12));
+                _ = Utf8Formatter.TryFormat(nextKey(), bytes.AsSpan(place), out _, new('D', 12));
             }
 
             connection.Send(bytes);

@@ -41,9 +41,9 @@ internal static class RedisCommandRates
         {
             Description = "Use fsync, and compare only with Redis 7.2 or later with two replicas and WAITAOF 1 1 0. Has no mixed load.",
         };
-        var redis = Server("--redis", "redis-server");
-        var valkey = Server("--valkey", "valkey-server");
-        var kvrocks = Server("--kvrocks", "kvrocks");
+        var redis = BenchOptions.Server("--redis", "redis-server");
+        var valkey = BenchOptions.Server("--valkey", "valkey-server");
+        var kvrocks = BenchOptions.Server("--kvrocks", "kvrocks");
         var command = new RootCommand("Compares the rates of Redis commands.")
         {
             requests,
@@ -86,9 +86,6 @@ internal static class RedisCommandRates
             }
         );
         return command.Parse(args).InvokeAsync();
-
-        static Option<string> Server(string name, string usual) =>
-            new(name) { Description = "The server's program: a path, or a name on the PATH.", DefaultValueFactory = _ => usual };
     }
 
     // Each read comes after the load that writes its keys.

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Diagnostics;
 using static System.FormattableString;
 
 namespace Toystore.Benchmarks.Programs;
@@ -37,7 +36,7 @@ internal static class SustainedRates
         command.SetAction(
             (parsed, _) =>
             {
-                var plan = new Plan(parsed.GetValue(warmUp), parsed.GetValue(steps), TimeSpan.FromSeconds(parsed.GetValue(seconds)));
+                var plan = new StepPlan(parsed.GetValue(warmUp), parsed.GetValue(steps), TimeSpan.FromSeconds(parsed.GetValue(seconds)));
                 var atRedis = plan with { WarmUp = 1, Steps = parsed.GetValue(redisSteps) };
                 return CompareAsync(output, parsed.GetRequiredValue(only), parsed.GetRequiredValue(builds), plan, atRedis);
             }
@@ -46,7 +45,7 @@ internal static class SustainedRates
     }
 
     // Each run has the machine to itself: a cluster goes on purging after its load has ended.
-    private static async Task CompareAsync(TextWriter output, string[] loads, Build[] others, Plan plan, Plan atRedis)
+    private static async Task CompareAsync(TextWriter output, string[] loads, Build[] others, StepPlan plan, StepPlan atRedis)
     {
         List<string> rows = [];
         foreach (var load in loads)
@@ -76,51 +75,27 @@ internal static class SustainedRates
         await output.WriteLineAsync(string.Join('\n', rows));
     }
 
-    private static async Task<List<Step>> MeasureAsync(TextWriter output, string load, Build build, Plan plan)
+    private static async Task<SteadyRun> MeasureAsync(TextWriter output, string load, Build build, StepPlan plan)
     {
         await using var cluster = new BenchCluster(3, FirstPort, "fsync") { Executable = build.Path, IsStandalone = true };
         await cluster.StartAsync();
         await cluster.RestAsync();
         var nodes = cluster.AsContender(build.Name);
-        return await MeasureStepsAsync(output, nodes, plan, (count, stopping) =>
+        return await SteadyRun.MeasureAsync(output, nodes.Processor, plan, (count, stopping) =>
             load == WorkQueueLoad.Name
                 ? WorkQueueLoad.SustainAsync(cluster.Client, Callers, WaitingMax, count, stopping)
                 : SustainAsync(load, nodes.Port, count, stopping)
         );
     }
 
-    private static async Task<List<Step>> MeasureRedisAsync(TextWriter output, string load, Plan plan)
+    private static async Task<SteadyRun> MeasureRedisAsync(TextWriter output, string load, StepPlan plan)
     {
         await using var rivals = new RedisRivals(FirstPort - 10, "always", withGarnet: false);
         var redis = await rivals.StartWithReplicasAsync(output, 2);
         await output.WriteAsync($"{load}, Redis:");
-        return await MeasureStepsAsync(output, redis, plan, (count, stopping) => SustainAsync(load, redis.Port, count, stopping));
-    }
-
-    // `sustain` runs the load until it is cancelled, and reports what it has done.
-    private static async Task<List<Step>> MeasureStepsAsync(
-        TextWriter output,
-        Contender server,
-        Plan plan,
-        Func<Action<int>, CancellationToken, Task> sustain
-    )
-    {
-        var done = 0;
-        using var stopping = new CancellationTokenSource();
-        var running = sustain(count => Interlocked.Add(ref done, count), stopping.Token);
-        List<Step> steps = [];
-        while (steps.Count < plan.WarmUp + plan.Steps && !running.IsCompleted)
-        {
-            var began = Stopwatch.GetTimestamp();
-            var processor = server.Processor();
-            await Task.WhenAny(running, Task.Delay(plan.StepTime));
-            steps.Add(new Step(Interlocked.Exchange(ref done, 0), Stopwatch.GetElapsedTime(began), server.Processor() - processor));
-            await output.WriteAsync(Invariant($" {steps[^1].Rate:0}"));
-        }
-
-        await stopping.CancelAsync();
-        await running;
-        return steps[plan.WarmUp..];
+        return await SteadyRun.MeasureAsync(output, redis.Processor, plan, (count, stopping) =>
+            SustainAsync(load, redis.Port, count, stopping)
+        );
     }
 
     private static Task SustainAsync(string load, int port, Action<int> count, CancellationToken cancellationToken) =>
@@ -128,20 +103,6 @@ internal static class SustainedRates
             ? BullMqLoad.SustainAsync(port, Callers, WaitingMax, count, cancellationToken)
             : CacheLoad.SustainAsync(port, count, cancellationToken);
 
-    private static string RowOf(string name, List<Step> steps)
-    {
-        var done = steps.Sum(static step => (double)step.Done);
-        var mean = done / steps.Sum(static step => step.Time.TotalSeconds);
-        var worst = steps.Min(static step => step.Rate);
-        var best = steps.Max(static step => step.Rate);
-        var microseconds = steps.Sum(static step => step.Processor.TotalMicroseconds) / done;
-        return Invariant($"| {name} | {mean:N0} | {worst:N0} | {best:N0} | {worst / best:0.00} | {microseconds:N0} |");
-    }
-
-    private sealed record Plan(int WarmUp, int Steps, TimeSpan StepTime);
-
-    private sealed record Step(int Done, TimeSpan Time, TimeSpan Processor)
-    {
-        public double Rate => Done / Time.TotalSeconds;
-    }
+    private static string RowOf(string name, SteadyRun run) =>
+        Invariant($"| {name} | {run.Mean:N0} | {run.Worst:N0} | {run.Best:N0} | {run.Worst / run.Best:0.00} | {run.Microseconds:N0} |");
 }
