@@ -173,7 +173,7 @@ internal sealed class Pipeline(
 
         if (first.Steps is null)
         {
-            await SendAsync(batch, BatchKind.Alone, TimeoutsAlone);
+            await SendAsync(batch, BatchKind.Alone, batch.Operations.Exists(MayTakeLong) ? TimeoutsAlone : TimeoutsOfBatch);
             return;
         }
 
@@ -233,6 +233,9 @@ internal sealed class Pipeline(
         unwoken?.Wake();
         Resume(CollectionsMarshal.AsSpan(batch.Lines));
     }
+
+    private static bool MayTakeLong(Operation operation) =>
+        operation.Job.IsScriptOrTransaction || Job.CommandOf(operation.Job.Commands[0]).Name is not ("get" or "set");
 
     // Ends an operation that nobody waits for any more.
     private bool TryWithdraw(Operation operation)

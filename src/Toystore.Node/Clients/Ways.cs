@@ -1,6 +1,7 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Core.Quorum;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Jobs;
@@ -8,6 +9,7 @@ using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;
+using Toystore.Storage;
 
 namespace Toystore.Node.Clients;
 
@@ -15,7 +17,7 @@ namespace Toystore.Node.Clients;
 /// <remarks>
 /// <code>
 /// Log      conditions, updates, and requests without a context, R or W, unless they ask for siblings
-/// Quorum   the others: Dynamo, with the log as one more owner. With R or W below a majority they do not wait for it
+/// Quorum   the others: Dynamo, with the log as one more owner. With R or W too small to meet it they do not wait for it
 /// Merge    Dynamo alone, on evidence that the log or the key is out of reach. Strict requests are refused instead
 /// </code>
 /// </remarks>
@@ -26,6 +28,7 @@ internal sealed class Ways(
     WriteRouter writeRouter,
     ReadCoordinator reads,
     QuorumReader reader,
+    QuorumWriteCallServices writeCalls,
     TopologyLearner learner,
     OutsideVersions outside,
     Reach reach,
@@ -45,7 +48,7 @@ internal sealed class Ways(
         var quorums = cluster.Ring.QuorumsOf(slot);
         var needed = options.R ?? quorums.Reads;
         var asksOwners = options.R is not null || (options.Policy ?? cluster.Topology.PolicyFor(key)) == ConflictPolicy.Siblings;
-        if (options.R <= quorums.Copies / 2 || RequestQuorums.ProblemOf(needed, "R", quorums, cluster) is not null)
+        if (IsBelowOverlap(options.R, quorums.Copies, ConditionalWrites.CopiesOf(quorums)) || RequestQuorums.ProblemOf(needed, "R", quorums, cluster) is not null)
         {
             return await readRouter.ReadAsync(cluster, key, options, deadline, cancellationToken);
         }
@@ -95,13 +98,13 @@ internal sealed class Ways(
         var reply = await InTimeAsync(RecordCommands.Write(new PeerRequest.CoordinateWrite(key, value, options)), deadline);
         if (RecordCommands.OutcomeOf(reply) is { } outcome)
         {
-            return outcome;
+            return outcome is WriteOutcome.Done done && options.W > done.Copies ? await AddCopiesAsync(write, done) : outcome;
         }
 
         var mayMerge = options.DependsOnValue ? WriteRouter.MayAddToShare(cluster, key, options) : options.Sloppy != false;
         if (!mayMerge || reply is not Reply.Error { Cause: ErrorCause.Unavailable })
         {
-            return FailureOf(reply, cluster.Electorate!.CommitQuorum);
+            return FailureOf(reply, ConditionalWrites.CopiesOf(cluster.Ring.QuorumsOf(slot)));
         }
 
         counters.CountFallback();
@@ -114,6 +117,9 @@ internal sealed class Ways(
         await InTimeAsync(RecordCommands.Named(NodeCommands.Flush), deadline) is Reply.Error { Cause: not ErrorCause.Unavailable } error
             ? new ListOutcome.Unavailable(error.Detail) { IsTransient = true }
             : null;
+
+    // True for a quorum that is no majority, and would not meet that of the log's requests either.
+    private static bool IsBelowOverlap(int? asked, int copies, int ofLog) => asked <= copies / 2 && asked + ofLog <= copies;
 
     private static WriteOutcome FailureOf(Reply reply, int copies) =>
         reply switch
@@ -149,19 +155,50 @@ internal sealed class Ways(
         return shown with { MayBeStale = true };
     }
 
+    // Brings a committed write to more owners than the log stands for, without waiting for its records.
+    private async ValueTask<WriteOutcome> AddCopiesAsync(RoutedWrite write, WriteOutcome.Done done)
+    {
+        var (cluster, slot, key, _, options, deadline) = write;
+        var w = options.W!.Value;
+        if (await InTimeAsync(RecordCommands.Read(key, log.Stamp, seen: null), deadline) is Reply.Bulk(var bytes))
+        {
+            var request = new PeerRequest.Store(key, RecordCommands.ContainerOf(bytes)!, Durability.Fsync, TellHigher: false, Completes: false);
+            var call = new QuorumWriteCall(writeCalls, cluster, request, OwnersNeeded.Of(cluster, slot, w), deadline, MissedCopy.Leave);
+            for (var owner = 0; owner < cluster.Ring.AllOwners(slot).Length; owner++)
+            {
+                if (owner == cluster.PositionOfSelf(slot))
+                {
+                    call.MergeHere(owner);
+                }
+                else
+                {
+                    call.Send(owner);
+                }
+            }
+
+            if ((await call.DecideAsync()).State == WriteState.Done)
+            {
+                return done with { Copies = w };
+            }
+        }
+
+        return new WriteOutcome.Unknown(w, done.Copies, "It is done, but fewer owners than you asked for have stored it so far.");
+    }
+
     private async ValueTask<WriteAttempt> WriteByQuorumAsync(RoutedWrite write)
     {
         var (cluster, slot, key, _, options, deadline) = write;
         var quorums = cluster.Ring.QuorumsOf(slot);
         var w = options.W ?? quorums.Writes;
         var needsLog = options.Sloppy == false;
+        var isBelowOverlap = IsBelowOverlap(w, quorums.Copies, Math.Max(quorums.Reads, quorums.Strict.Reads));
         if (needsLog && finder.IsOutOfReach)
         {
             return Refusals.TooFewVoters;
         }
 
         var attempt = await writeRouter.RouteWriteAsync(write);
-        if (attempt.Outcome is not WriteOutcome.Done done || (w <= quorums.Copies / 2 && !needsLog) || (finder.IsOutOfReach && !needsLog))
+        if (attempt.Outcome is not WriteOutcome.Done done || (!needsLog && (isBelowOverlap || finder.IsOutOfReach)))
         {
             return attempt;
         }

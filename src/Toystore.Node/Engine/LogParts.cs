@@ -55,6 +55,7 @@ internal sealed class LogParts
             Home = basis.Options.Loops?.First,
             JudgeDiskAsync = JudgeDiskAsync,
             BeginTenure = BeginTenure,
+            Committed = seams.Committed,
         };
         Owner = new Owner(basis.Cluster, seams.Store, copies.Replica, copies.Positions!, copies.Outside!, elements, basis.Random);
         _owners = new OwnerCalls(basis.Cluster, parts.Peers, parts.Reach, Owner, basis.Limits, basis.Wheel, seams.Time);
@@ -70,6 +71,7 @@ internal sealed class LogParts
             parts.WriteRouter,
             parts.ReadCoordinator,
             parts.Reader,
+            parts.QuorumWriteCallServices,
             parts.Learner,
             copies.Outside!,
             parts.Reach,

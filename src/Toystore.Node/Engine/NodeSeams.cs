@@ -3,6 +3,8 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Toystore.Commands;
 using Toystore.Core.Agreement;
+using Toystore.Core.Logs;
+using Toystore.Core.Placement;
 using Toystore.Node.Access;
 using Toystore.Node.Changes;
 using Toystore.Node.Cluster;
@@ -101,6 +103,9 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
 
     /// <inheritdoc cref="PackingLimits"/>
     public PackingLimits Packing { get; init; } = PackingLimits.Default;
+
+    /// <summary>Is told each piece of the log that this node knows to be committed; null outside the simulator.</summary>
+    public Action<long, LogEntry>? Committed { get; init; }
 
     /// <inheritdoc cref="BehindIntervals"/>
     public BehindIntervals Intervals { get; init; } = BehindIntervals.Default;

@@ -58,6 +58,9 @@ internal sealed class ReplicatedLog(
     /// <summary>Begins the work of a term, given all entries since the cut.</summary>
     public required Func<Term, LogPiece, ITenure> BeginTenure { get; init; }
 
+    /// <summary>Is told each committed piece, with its index; null if nobody asks.</summary>
+    public Action<long, LogEntry>? Committed { get; init; }
+
     /// <summary>The leader that this node follows, or is; null if it knows none.</summary>
     public LogLeader? Leader => _leader;
 
@@ -249,6 +252,9 @@ internal sealed class ReplicatedLog(
                 case LogEffect.Deposed:
                     logger.Deposed();
                     EndTenure();
+                    break;
+                case LogEffect.Committed(var index, var piece):
+                    Committed?.Invoke(index, piece);
                     break;
                 case LogEffect.Diverged:
                     logger.Diverged();

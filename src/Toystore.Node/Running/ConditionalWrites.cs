@@ -23,6 +23,9 @@ internal sealed class ConditionalWrites(
     NodeLimits limits
 )
 {
+    /// <summary>Returns the W that a write in the log is as good as.</summary>
+    public static int CopiesOf(Quorums quorums) => Math.Max(quorums.Writes, quorums.Strict.Writes);
+
     /// <summary>Runs a write on a key that is loaded, and not open.</summary>
     public WriteOutcome Run(HotKey hot, PeerRequest.CoordinateWrite write, UnixTime now)
     {
@@ -123,6 +126,6 @@ internal sealed class ConditionalWrites(
     private WriteOutcome.Done Done(HotKey hot, WriteOptions options, VersionVector seen)
     {
         var now = cluster.Now;
-        return new WriteOutcome.Done(options.OmitsContext ? default : now.TokenOf(hot.Slot, seen), now.Electorate!.CommitQuorum, WriteDurability.Fsync);
+        return new WriteOutcome.Done(options.OmitsContext ? default : now.TokenOf(hot.Slot, seen), CopiesOf(now.Ring.QuorumsOf(hot.Slot)), WriteDurability.Fsync);
     }
 }

@@ -106,8 +106,7 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
 
         // A node that dies cannot take back what it has sent on, and that is carried out until its deadline.
         command.OverAt = command.EndedAt + (command.Told == Told.Unknown ? (5 * Plan.Timeout) + TimeSpan.FromSeconds(0.2) : TimeSpan.Zero);
-        var mayBeStoredLater = command.Told == Told.Unknown || cluster.WritesBehind;
-        command.DotsUntil = mayBeStoredLater ? UnixTime.From(history.Clocks.Latest + (command.OverAt - command.EndedAt)) : null;
+        command.DotsUntil = command.Told == Told.Unknown ? UnixTime.From(history.Clocks.Latest + (command.OverAt - command.EndedAt)) : null;
         command.WasUndisturbed = IsUndisturbedSince(command) && command.EndedAt - command.BeganAt < Plan.Timeout / 4;
         command.Shown.ForEach(shown => Moved(command.Key, shown.Name)); // the move may be of the same round, and not answered yet
         if (command is { Kind: CommandKind.Move, Shown: [var (_, name)] } && Moved(command.Target, name) is { Adder: null } moved)
@@ -278,9 +277,9 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
             .SelectMany(static each => each.Value)
             .Where(command.MayHaveWritten)
             .ToList();
-        if (cluster.WritesBehind && written.Count == 0)
+        if (cluster.WritesBehind && written.TrueForAll(static version => version.Dot.Actor.Node == default))
         {
-            return QuorumsOf(command.Key).Strict.Writes; // a write that falls back on stand-ins is stored before it is acknowledged
+            return QuorumsOf(command.Key).Strict.Writes; // the log has it
         }
 
         var own = command.Items.SelectMany(static item => item.Versions).ToList();

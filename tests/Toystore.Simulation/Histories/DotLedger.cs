@@ -186,6 +186,15 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
         }
     }
 
+    /// <summary>Notes the versions of an effect that the log has committed.</summary>
+    public void Logged(int node, Key key, Container container)
+    {
+        foreach (var sibling in container.Siblings)
+        {
+            Appear(new StoredDot(node, key, sibling, 0));
+        }
+    }
+
     /// <summary>Returns the losses of hints that held a dot.</summary>
     public IReadOnlyList<Loss> HintLossesOf(Dot dot) => _hintLosses.GetValueOrDefault(dot) ?? [];
 

@@ -32,26 +32,6 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
                 );
     }
 
-    /// <summary>
-    /// True if a command may have removed an item, or ended its collection, and the copies need not show that yet. Then only the replies
-    /// can judge a read, and the final copies decide whether the command knew the item.
-    /// </summary>
-    public bool MayBeGoneUnwritten(Item item) =>
-        cluster.WritesBehind
-        && commands
-            .CommandsOf(item.Key)
-            .Any(command =>
-                command.MayHaveHappened
-                && (command.Kind == CommandKind.Expire || !(item.Adder?.BeganAt > command.OverAt))
-                && command.Kind switch
-                {
-                    CommandKind.Remove => command.Field == item.Field && (command.IsOpen || command.Number > 0),
-                    CommandKind.Pop or CommandKind.Move => command.IsOpen,
-                    CommandKind.Delete or CommandKind.Expire or CommandKind.PlainDelete or CommandKind.PlainSet => true,
-                    _ => false,
-                }
-            );
-
     /// <summary>True if a version of a key is a string, or the head of a collection of another type.</summary>
     public static bool IsOfOtherType(Sibling version) =>
         version.Kind == ValueKind.Bytes || CollectionHead.Read(version)?.Type == CommandHistory.OtherType;

@@ -172,22 +172,7 @@ internal sealed class CountersMerge(IClusterUnderTest cluster, History history, 
                 || others.Exists(other => other.IsReset && other.Stored.Follows(carrier.Stored))
                 || (carrier.MakesValue && others.Exists(other => counter.Outdoes(other, carrier)))
             )
-            || (cluster.WritesBehind && MayBeResetUnwritten(counter, request, carriers, others))
             || DisksThatLost(carriers) >= (history.IsElastic ? 1 : request.Copies);
-    }
-
-    // Neither the amount nor the reset need have a version of its own. But a share has one, and only a reset that has seen it ends it.
-    private static bool MayBeResetUnwritten(SharedCounter counter, CountOp request, List<CounterVersion> carriers, List<CounterVersion> others)
-    {
-        var shares = carriers.FindAll(static carrier => carrier.IsShare && carrier.Stored.Dot.Actor.Node != default);
-        var isShare = shares.Exists(share => (share.Beside & SharedCounter.BitOf(request)) != 0);
-        var mayBeResetLater = counter.Requests.Any(reset =>
-            reset is { Kind: CountKind.Set or CountKind.Delete or CountKind.Expire, Told: not Told.NotDone }
-            && (reset.Told == Told.Unknown || reset.Kind == CountKind.Expire || reset.EndedAt >= request.BeganAt)
-        );
-        return isShare
-            ? mayBeResetLater && others.Exists(other => shares.Exists(share => other.Stored.Follows(share.Stored)))
-            : mayBeResetLater || others.Exists(static other => other.MakesValue && other.Stored.Dot.Actor.Node != default);
     }
 
     // Returns a version that has ended an amount for good: a reset that has replaced it, or a value with it that has expired.

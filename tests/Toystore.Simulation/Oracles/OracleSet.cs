@@ -1,6 +1,8 @@
 using Microsoft.Extensions.Logging;
 using Toystore.Core;
+using Toystore.Core.Logs;
 using Toystore.Core.Placement;
+using Toystore.Node.Running;
 using Toystore.Simulation.Histories;
 using Toystore.Storage;
 
@@ -14,6 +16,7 @@ internal sealed class OracleSet
 
     private readonly IClusterUnderTest _cluster;
     private readonly IReadOnlyList<IOracle> _oracles;
+    private readonly CommittedEffects _effects = new();
     private readonly Bounds _bounds;
     private readonly Decrees _decrees;
     private readonly PackedRecords _packed;
@@ -105,6 +108,20 @@ internal sealed class OracleSet
         _packed.Written(batch);
         Levels.Written(node, batch);
         _decrees.Written(node, batch);
+    }
+
+    /// <summary>A node has learned that a piece of the log is committed.</summary>
+    public void Committed(int node, long index, LogEntry piece)
+    {
+        var batch = new StoreBatch();
+        foreach (var (key, container) in _effects.Add(index, piece))
+        {
+            History.Ledger.Logged(node, key, container);
+            batch.Put(StoreKey.Data(key), RecordFormat.Encode(StoreKey.Data(key), container, RecordFlags.None));
+        }
+
+        History.Commands.Written(node, batch);
+        History.Counters.Written(node, batch);
     }
 
     /// <summary>A change of the topology was made, as its proposer was told.</summary>

@@ -60,7 +60,6 @@ internal sealed class PagesTrue(IClusterUnderTest cluster, CommandHistory comman
             else if (
                 expectations.MustKnow(item, read)
                 && !expectations.MayLackReplacement(item, read)
-                && !expectations.MayBeGoneUnwritten(item)
             )
             {
                 Report(FailureKind.Session, $"{read} lacks {item.Name} after {item.Adder}. {expectations.Whereabouts(item)}");

@@ -9,7 +9,7 @@ namespace Toystore.Simulation.Workloads;
 
 /// <summary>
 /// Promise 5 without the acceptors: while a majority of them is down, every key with enough live owners can still be read and written. Only
-/// topology changes wait, and succeed when the acceptors return.
+/// topology changes wait, and succeed when the acceptors return. If the log has lost its majority too, reads may be refused.
 /// </summary>
 internal sealed class Standstill(World world, Workload workload, Chance chance)
 {
@@ -70,7 +70,10 @@ internal sealed class Standstill(World world, Workload workload, Chance chance)
     {
         var quorums = key.Quorums;
         var owners = left.Count(node => world.Ring.Owners(Slot.Of(key.Key)).Contains(node.Id));
-        if (owners >= quorums.Reads)
+        var lacksLog =
+            through.Engine!.Snapshot.Electorate is { } electorate
+            && left.Count(node => electorate.Voters.Members.Contains(node.Id)) < electorate.CommitQuorum;
+        if (owners >= quorums.Reads && !lacksLog)
         {
             await UntilAsync(
                 () => ReadAsync(key, through.Index),

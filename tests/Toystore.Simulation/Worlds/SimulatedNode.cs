@@ -154,6 +154,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                         PromptHintsMax = world.Shape.PromptHintsMax,
                         BallotsAhead = BallotEngine.AheadOf(world.Shape.Bank),
                         Intervals = world.Shape.Log ?? BehindIntervals.Default,
+                        Committed = (at, piece) => world.Oracles.Committed(index, at, piece),
                         Reads = world.Read,
                         Boot = new Guid(_boots, (short)index, 0, new byte[8]),
                         Process = () => new ProcessFigures(index + 1, 0, 0, 0),
