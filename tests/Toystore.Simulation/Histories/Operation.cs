@@ -50,6 +50,9 @@ internal abstract class Operation(int client, int node, Key key)
             _ => Behind.EndedAt,
         };
 
+    /// <summary>True if a read of its pipeline has become an atomic operation, which has no deadline.</summary>
+    public bool WaitsForAtomicRead { get; set; }
+
     /// <summary>True if its pipeline has a global key. Its reply may then wait for that key's, since they are sent together.</summary>
     public bool IsBesideGlobalKey { get; set; }
 

@@ -4,6 +4,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Runtime;
 using Toystore.Server.Resp;
+using Toystore.Simulation.Ballots;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Network;
 using Toystore.Simulation.Scheduling;
@@ -44,6 +45,9 @@ internal sealed class RedisConnection : IDisposable
 
     /// <summary>The bytes as the node reads and writes them.</summary>
     public IDuplexPipe NodeSide { get; }
+
+    /// <summary>The node's reads that go on as atomic operations.</summary>
+    public required HeldReads HeldReads { get; init; }
 
     /// <summary>True once the node has closed the connection, or its process has ended.</summary>
     public bool IsBroken { get; private set; }

@@ -1,4 +1,5 @@
 using Toystore.Commands;
+using Toystore.Core;
 using Toystore.Simulation.Histories;
 using Toystore.Simulation.Oracles;
 using Toystore.Simulation.Redis;
@@ -16,6 +17,7 @@ internal sealed class PlainPipeline(IClusterUnderTest cluster, History history, 
     public async Task RunAsync()
     {
         NoteWaits();
+        connection.HeldReads.Held += NoteHeld;
         foreach (var (request, answering) in requests.Zip(connection.Send(requests.ConvertAll(WordsOf))))
         {
             var reply = await answering;
@@ -28,6 +30,8 @@ internal sealed class PlainPipeline(IClusterUnderTest cluster, History history, 
                 history.End(read, OutcomeOf(read, reply));
             }
         }
+
+        connection.HeldReads.Held -= NoteHeld;
     }
 
     private static Words WordsOf(Operation request) =>
@@ -50,6 +54,14 @@ internal sealed class PlainPipeline(IClusterUnderTest cluster, History history, 
 
         var hasGlobalKey = requests.Exists(request => !history.Groups.Of(request.Key, request.Node).IsLocal);
         requests.ForEach(request => request.IsBesideGlobalKey = hasGlobalKey);
+    }
+
+    private void NoteHeld(Key key)
+    {
+        if (requests.Exists(request => request is ReadOp { IsPending: true } && request.Key == key))
+        {
+            requests.ForEach(static request => request.WaitsForAtomicRead = true);
+        }
     }
 
     private WriteOutcome? OutcomeOf(WriteOp write, Reply? reply) =>
