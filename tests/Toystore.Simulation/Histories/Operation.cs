@@ -41,17 +41,17 @@ internal abstract class Operation(int client, int node, Key key)
     /// <summary>The earlier request of its pipeline that may have to end before this one begins; null if it begins at once.</summary>
     public Operation? Behind { get; set; }
 
-    /// <summary>When its timeout began at the latest, in the world's time; null while the request that it is behind is pending.</summary>
+    /// <summary>When its timeout began at the latest, in the world's time; null while it may not have begun.</summary>
     public TimeSpan? TimedFrom =>
-        Behind switch
+        (HasHeldKey ? this : Behind) switch
         {
             null => SentAt,
             { IsPending: true } => null,
-            _ => Behind.EndedAt,
+            var awaited => awaited.EndedAt,
         };
 
-    /// <summary>True if a read of its pipeline has become an atomic operation, which has no deadline.</summary>
-    public bool WaitsForAtomicRead { get; set; }
+    /// <summary>True if a request of its pipeline has become an atomic operation, whose timeout begins when it leaves a queue.</summary>
+    public bool HasHeldKey { get; set; }
 
     /// <summary>True if its pipeline has a global key. Its reply may then wait for that key's, since they are sent together.</summary>
     public bool IsBesideGlobalKey { get; set; }

@@ -53,7 +53,6 @@ internal sealed class Deadlines(IClusterUnderTest cluster) : IOracle
     private static TimeSpan? TimeOf(Operation operation) =>
         operation switch
         {
-            { WaitsForAtomicRead: true } => null,
             ReadOp read => read.Options.Timeout,
             WriteOp write => write.Options.Timeout,
             _ => null,

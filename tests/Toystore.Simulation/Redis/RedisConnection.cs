@@ -46,8 +46,8 @@ internal sealed class RedisConnection : IDisposable
     /// <summary>The bytes as the node reads and writes them.</summary>
     public IDuplexPipe NodeSide { get; }
 
-    /// <summary>The node's reads that go on as atomic operations.</summary>
-    public required HeldReads HeldReads { get; init; }
+    /// <summary>The node's plain requests that go on as atomic operations.</summary>
+    public required HeldRequests HeldRequests { get; init; }
 
     /// <summary>True once the node has closed the connection, or its process has ended.</summary>
     public bool IsBroken { get; private set; }

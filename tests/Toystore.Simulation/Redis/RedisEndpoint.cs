@@ -25,7 +25,7 @@ internal sealed class RedisEndpoint
     private readonly Chance _chance;
     private readonly NodeCounters _counters;
     private readonly ClientCalls _calls;
-    private readonly HeldReads _store;
+    private readonly HeldRequests _store;
     private readonly SynchronizationContext _context;
     private readonly Lazy<ConnectionHandler> _door; // created in the process, since it starts work there
     private readonly Stack<RedisConnection> _idle = new();
@@ -39,7 +39,7 @@ internal sealed class RedisEndpoint
         _calls = calls;
         _context = chance.Hits(0.75) ? new SimulatedSocketLoop(life) : life; // only Linux has socket loops
         var node = new ToystoreNode(world.Options, running, seams);
-        _store = new HeldReads(node);
+        _store = new HeldRequests(node);
         var options = RespDoorOptions.Of(world.Options) with
         {
             Self = life.Name,
@@ -60,7 +60,7 @@ internal sealed class RedisEndpoint
             }
         }
 
-        var connection = new RedisConnection(_life.Loop, _chance, _counters, _calls, _idle.Push) { HeldReads = _store };
+        var connection = new RedisConnection(_life.Loop, _chance, _counters, _calls, _idle.Push) { HeldRequests = _store };
         _ = ServeAsync(connection);
         return await connection.AskAsync(Words.Of("ping")) is null ? null : connection;
     }

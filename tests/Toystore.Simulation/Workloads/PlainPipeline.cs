@@ -17,7 +17,7 @@ internal sealed class PlainPipeline(IClusterUnderTest cluster, History history, 
     public async Task RunAsync()
     {
         NoteWaits();
-        connection.HeldReads.Held += NoteHeld;
+        connection.HeldRequests.Held += NoteHeld;
         foreach (var (request, answering) in requests.Zip(connection.Send(requests.ConvertAll(WordsOf))))
         {
             var reply = await answering;
@@ -31,7 +31,7 @@ internal sealed class PlainPipeline(IClusterUnderTest cluster, History history, 
             }
         }
 
-        connection.HeldReads.Held -= NoteHeld;
+        connection.HeldRequests.Held -= NoteHeld;
     }
 
     private static Words WordsOf(Operation request) =>
@@ -58,9 +58,9 @@ internal sealed class PlainPipeline(IClusterUnderTest cluster, History history, 
 
     private void NoteHeld(Key key)
     {
-        if (requests.Exists(request => request is ReadOp { IsPending: true } && request.Key == key))
+        if (requests.Exists(request => request.IsPending && request.Key == key))
         {
-            requests.ForEach(static request => request.WaitsForAtomicRead = true);
+            requests.ForEach(static request => request.HasHeldKey = true);
         }
     }
 

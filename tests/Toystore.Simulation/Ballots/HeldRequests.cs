@@ -1,14 +1,15 @@
 using Toystore.Core;
+using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Simulation.Ballots;
 
 /// <summary>
-/// A node as its Redis endpoint uses it, which tells when a <c>GET</c> finds its key held by a round. The <c>GET</c> then goes on as an
+/// A node as its Redis endpoint uses it, which tells when a <c>GET</c> or <c>SET</c> finds its key held by a round. It then goes on as an
 /// atomic operation, and those wait in a queue without a deadline while the ones ahead succeed.
 /// </summary>
-internal sealed class HeldReads(IToystore store) : IToystore
+internal sealed class HeldRequests(IToystore store) : IToystore
 {
-    /// <summary>Raised with the key of such a read.</summary>
+    /// <summary>Raised with the key of such a request.</summary>
     public event Action<Key>? Held;
 
     public async ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options, CancellationToken cancellationToken)
@@ -22,8 +23,16 @@ internal sealed class HeldReads(IToystore store) : IToystore
         return outcome;
     }
 
-    public ValueTask<WriteOutcome> PutAsync(Key key, Value value, WriteOptions? options, CancellationToken cancellationToken) =>
-        store.PutAsync(key, value, options, cancellationToken);
+    public async ValueTask<WriteOutcome> PutAsync(Key key, Value value, WriteOptions? options, CancellationToken cancellationToken)
+    {
+        var outcome = await store.PutAsync(key, value, options, cancellationToken);
+        if (outcome.Is(RefusalCode.Held))
+        {
+            Held?.Invoke(key);
+        }
+
+        return outcome;
+    }
 
     public ValueTask<WriteOutcome> DeleteAsync(Key key, WriteOptions? options, CancellationToken cancellationToken) =>
         store.DeleteAsync(key, options, cancellationToken);
