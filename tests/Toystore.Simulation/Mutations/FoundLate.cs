@@ -29,7 +29,7 @@ internal static class FoundLate
         ["batch-merge-takes-stale"] = 25_013_000_068,
         ["batch-mixes-local-and-global"] = 35_500_007,
         ["batch-needs-one-owner"] = 11_000_008,
-        ["batch-read-needs-no-word"] = 2_011_000_007,
+        ["batch-read-needs-no-word"] = 7_011_000_007,
         ["batch-replaces-its-own-copy-only"] = 19_013_000_003,
         ["batch-shows-what-one-owner-has"] = 11_000_144,
         ["batch-takes-no-turns"] = 11_000_001,
