@@ -252,7 +252,7 @@ public sealed partial class ToystoreNode
     /// Returns a batch for requests that a client sends together: <paramref name="last"/>, if it can be reused. Null if the node takes no
     /// requests, or if its process was just suspended, since the requests that it then reads may be outdated.
     /// </summary>
-    internal RequestBatch? BatchAfter(RequestBatch? last) => Serving is { Snapshot.HasLog: false } engine && !WasJustSuspended ? engine.BatchAfter(last) : null;
+    internal RequestBatch? BatchAfter(RequestBatch? last) => Serving is { } engine && !WasJustSuspended ? engine.BatchAfter(last) : null;
 
     /// <summary>
     /// Returns the router of commands on collections, transactions and scripts; null, with the reason, while the node takes no commands.

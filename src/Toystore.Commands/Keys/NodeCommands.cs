@@ -50,6 +50,9 @@ internal static class NodeCommands
     /// <summary><c>toy.read KEY STAMP [CONTAINER]</c> gives the log a container, and returns the one that it then has.</summary>
     public const string Read = "toy.read";
 
+    /// <summary><c>toy.values KEYS</c> returns the small strings of several keys, for the <c>GET</c>s of a batch.</summary>
+    public const string Values = "toy.values";
+
     /// <summary><c>toy.write KEY WRITE</c> runs a write or an update of HTTP or .NET, with its condition, and returns its outcome.</summary>
     public const string Write = "toy.write";
 
@@ -79,6 +82,7 @@ internal static class NodeCommands
                         OfSlot(Leader, 1),
                         OfSlot(Receipt, 1),
                         OfSlot(Sync, 3),
+                        OfSlot(Values, 2),
                         OfSlot(Flush, 1),
                         OfSlot(Barrier, 1),
                         Reads(Read, -3, static (_, request) => Errors.Unknown(request)),

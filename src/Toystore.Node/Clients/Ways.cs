@@ -79,6 +79,9 @@ internal sealed class Ways(
         }
     }
 
+    public async ValueTask<ReadOnlyMemory<byte>> GetAsync(ReadOnlyMemory<byte> keys, Deadline deadline) =>
+        (await InTimeAsync(RecordCommands.Values(keys), deadline) as Reply.Bulk)?.Bytes ?? default;
+
     public async ValueTask<WriteAttempt> WriteAsync(RoutedWrite write)
     {
         var (cluster, slot, key, value, options, deadline) = write;

@@ -28,6 +28,9 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, CurrentCl
     /// <summary>Raised when the list gets its first record.</summary>
     public event Action? Arrived;
 
+    /// <summary>True if no record is listed.</summary>
+    public bool IsEmpty => Volatile.Read(ref _count) == 0;
+
     /// <summary>True if some records did not fit into the list.</summary>
     public bool HasOverflowed
     {
@@ -56,6 +59,9 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, CurrentCl
 
         return false;
     }
+
+    /// <summary>True if the log has all versions that a slot's copies have had so far.</summary>
+    public bool IsClear(Slot slot) => store.Trees.IsReady(slot) && !_overflowed.Contains(slot) && IsEmpty && store.Trees.IsReady(slot);
 
     /// <summary>Notes the versions that a change adds to a copy, before it is handed to the store.</summary>
     public void NoteChange(in StoreKey place, Container before, Container after)
@@ -120,11 +126,6 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, CurrentCl
     /// <summary>Notes a container that has come from the log.</summary>
     public void NoteLogged(Key key, Container container)
     {
-        if (Volatile.Read(ref _count) == 0)
-        {
-            return;
-        }
-
         lock (_lock)
         {
             if (_records.TryGetValue(key, out var known) && container.Context.Covers(known.Dots))

@@ -161,7 +161,7 @@ internal sealed class LogParts
             Log,
             workspace,
             new CommandRunner(Log, workspace, execution, longRuns, behind, _leader.JobQueriesServices, seams.OpenBytesMax, random, time),
-            new RecordRunner(workspace, keys, loader, writes, backlog, behind, stamp, longRuns, announcer),
+            new RecordRunner(workspace, keys, loader, new GetRunner(keys, loader, Owner, seams.Store), writes, backlog, behind, stamp, longRuns, announcer),
             longRuns,
             entries,
             behind,

@@ -105,7 +105,7 @@ internal sealed class RequestParts
 
     /// <summary>Returns a batch for requests that a client sends together: <paramref name="last"/>, if it belongs to this node.</summary>
     public RequestBatch BatchAfter(RequestBatch? last) =>
-        last?.IsOf(Coordination.Replica) == true ? last : new RequestBatch(Coordination.RequestBatchServices);
+        last?.IsOf(Coordination.Replica) == true ? last : new RequestBatch(Coordination.RequestBatchServices) { Ways = Router.Ways };
 
     /// <summary>
     /// Returns a batch for writes that another node has sent together for its clients. To be returned when they have ended.

@@ -18,6 +18,9 @@ internal static partial class Log
     [LoggerMessage(3203, LogLevel.Error, "The leader has failed, and steps down.")]
     public static partial void LeaderFailed(this ILogger logger, Exception problem);
 
+    [LoggerMessage(3205, LogLevel.Information, "The log's loop could not run for {Seconds:0.00} s.")]
+    public static partial void LoopPaused(this ILogger logger, double seconds);
+
     [LoggerMessage(3204, LogLevel.Information, "This node asks {Successor} to lead the log.")]
     public static partial void HandsOver(this ILogger logger, NodeId successor);
 }

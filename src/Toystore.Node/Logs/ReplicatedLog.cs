@@ -45,6 +45,7 @@ internal sealed class ReplicatedLog(
     private volatile ITenure? _tenure;
     private Topology? _topology;
     private Deadline? _alarmAt;
+    private TimeSpan _paused; // the time for which the loop could not run
 
     /// <summary>Raised on the loop when <see cref="Leader"/> has changed.</summary>
     public event Action? LeaderChanged;
@@ -85,7 +86,7 @@ internal sealed class ReplicatedLog(
         set => Volatile.Write(ref field, value);
     }
 
-    private Instant Now => new(time.GetElapsedTime(0, time.GetTimestamp()).Ticks);
+    private Instant Now => new((time.GetElapsedTime(0, time.GetTimestamp()) - _paused).Ticks);
 
     public override void Start() =>
         Detached.Start(
@@ -181,12 +182,24 @@ internal sealed class ReplicatedLog(
                 await Wakeup.WaitAsync();
                 await SocketLoop.EndOfIteration; // so that all that has arrived shares one entry
                 Stopping.ThrowIfCancellationRequested();
+                SkipPause();
             }
         }
         finally
         {
             _voter = null;
             EndTenure();
+        }
+    }
+
+    // A loop that has overslept its alarm may have unread messages. The others have not been silent for that time.
+    private void SkipPause()
+    {
+        var late = time.GetElapsedTime(_alarmAt!.Value.Timestamp);
+        if (late > Options.Heartbeat)
+        {
+            logger.LoopPaused(late.TotalSeconds);
+            _paused += late - Options.Stagger;
         }
     }
 

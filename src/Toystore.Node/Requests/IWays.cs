@@ -19,6 +19,9 @@ internal interface IWays
         CancellationToken cancellationToken
     );
 
+    /// <summary>Returns the leader's reply to <see cref="GatheredGets"/>; empty if there is none in time.</summary>
+    ValueTask<ReadOnlyMemory<byte>> GetAsync(ReadOnlyMemory<byte> keys, Deadline deadline);
+
     /// <summary>Writes, deletes or updates a key.</summary>
     ValueTask<WriteAttempt> WriteAsync(RoutedWrite write);
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
@@ -28,6 +29,7 @@ internal sealed class Owner(
 
     private readonly ulong _process = random.Next();
     private readonly TurnOrder _stores = new();
+    private readonly ConcurrentStack<WriteGroup> _spareGroups = new(); // as many as one message needs
     private readonly Dictionary<Slot, (long Number, int Parts, int Losses)> _begun = []; // records of several parts; only in a turn of _stores
 
     /// <summary>Answers another node.</summary>
@@ -64,6 +66,21 @@ internal sealed class Owner(
         return losses == positions.Losses && cluster.Now.Whole.Owns(slot) ? copy : null;
     }
 
+    /// <summary>
+    /// Copies the record of a string to a buffer, if the copy is at a position, needs no read of the disk, and has nothing that the log
+    /// lacks. <paramref name="value"/>: the range of its value; null if it has none.
+    /// </summary>
+    public bool TryPeekValue(Slot slot, Key key, long needed, UnixTime now, Span<byte> buffer, out Range? value)
+    {
+        value = null;
+        var losses = positions.Losses;
+        return IsAt(slot, needed)
+            && replica.TryReadLastValue(new StoreKey(StoreArea.Data, slot, key), now, buffer, out value, out _)
+            && outside.IsClear(slot)
+            && losses == positions.Losses
+            && cluster.Now.Whole.Owns(slot);
+    }
+
     private bool IsAt(Slot slot, long needed) => positions[slot] >= needed && cluster.Now.Whole.Owns(slot) && replica.Known!.Knows(slot);
 
     private async Task<OwnerAnswer> StoreAsync(OwnerRequest.Store request)
@@ -87,16 +104,68 @@ internal sealed class Owner(
         return new OwnerAnswer.Stored(isDone, store.Writable == StoreWrite.Full, _process + (ulong)losses);
     }
 
+    // Most records simply replace the one version that their copy has, and need not be decoded for that.
     private async Task<bool> MergeAsync(List<RecordPart> parts, ClusterSnapshot now)
     {
-        var records = new Dictionary<Key, Container>(parts.Sum(static part => part.Count));
-        foreach (var part in parts)
+        var records = new List<EncodedRecord>(parts.Sum(static part => part.Count));
+        if (!parts.TrueForAll(part => part.TryAddRecordsTo(records)))
         {
-            foreach (var (key, container) in RecordPart.ReadRecords(part.Bytes) ?? throw new StoreException("The records are malformed."))
-            {
-                ref var sum = ref CollectionsMarshal.GetValueRefOrAddDefault(records, key, out _);
-                sum = sum?.Merge(container) ?? container;
-            }
+            throw new StoreException("The records are malformed.");
+        }
+
+        var others = new List<EncodedRecord>();
+        var writes = new List<Task>();
+        for (var first = 0; first < records.Count; first += RecordsAtOnce)
+        {
+            writes.Add(ReplaceAsync(records.GetRange(first, Math.Min(RecordsAtOnce, records.Count - first)), now, others));
+            await Task.Yield(); // this thread serves sockets too
+        }
+
+        await Task.WhenAll(writes);
+        var isDone = await MergeDecodedAsync(others, now);
+        foreach (var record in outside.IsEmpty ? [] : records)
+        {
+            outside.NoteLogged(record.Place.Key, record.Decode());
+        }
+
+        return isDone;
+    }
+
+    // Adds the records that have to be merged in another way to `others`.
+    private async Task ReplaceAsync(List<EncodedRecord> records, ClusterSnapshot now, List<EncodedRecord> others)
+    {
+        var group = _spareGroups.TryPop(out var spare) ? spare : replica.NewGroup(Durability.Fsync);
+        var numbers = Join(group, records, now);
+        await group.WriteAsync();
+        lock (others)
+        {
+            others.AddRange(records.Where((_, index) => numbers[index] < 0 || group[numbers[index]] != StoreWrite.Done));
+        }
+
+        group.Clear();
+        _spareGroups.Push(group);
+    }
+
+    private int[] Join(WriteGroup group, List<EncodedRecord> records, ClusterSnapshot now)
+    {
+        var prefetching = new Prefetching(store);
+        foreach (var record in records)
+        {
+            prefetching.Add(record.Place.Key);
+        }
+
+        prefetching.Flush();
+        group.Expect(records.Count, now);
+        return [.. records.Select(record => group.TryJoin(record.Place, record.Container.Span) ? group.Count - 1 : -1)];
+    }
+
+    private async Task<bool> MergeDecodedAsync(List<EncodedRecord> encoded, ClusterSnapshot now)
+    {
+        var records = new Dictionary<Key, Container>(encoded.Count);
+        foreach (var record in encoded)
+        {
+            ref var sum = ref CollectionsMarshal.GetValueRefOrAddDefault(records, record.Place.Key, out _);
+            sum = sum?.Merge(record.Decode()) ?? record.Decode();
         }
 
         var writes = new List<Task<StoreWrite>>();
@@ -112,11 +181,6 @@ internal sealed class Owner(
 
             writes.Add((await replica.MergeTogetherAsync(places, arrived, Durability.Fsync)).FinishAsync());
             await Task.Yield(); // this thread serves sockets too
-        }
-
-        foreach (var (key, container) in records)
-        {
-            outside.NoteLogged(key, container);
         }
 
         return Array.TrueForAll(await Task.WhenAll(writes), static outcome => outcome == StoreWrite.Done);

@@ -15,6 +15,9 @@ internal static class RecordCommands
     public static Job Read(Key key, long stamp, Container? seen) =>
         JobOf(seen is null ? Words.Of(NodeCommands.Read, key, stamp) : Words.Of(NodeCommands.Read, key, stamp, BytesOf(seen)));
 
+    /// <summary>Returns <see cref="NodeCommands.Values"/>.</summary>
+    public static Job Values(ReadOnlyMemory<byte> keys) => JobOf(Words.Of(NodeCommands.Values, keys));
+
     /// <summary>Returns <see cref="NodeCommands.Write"/>.</summary>
     public static Job Write(PeerRequest.CoordinateWrite write) => JobOf(Words.Of(NodeCommands.Write, write.Key, Encode(write.Write)));
 
@@ -37,7 +40,7 @@ internal static class RecordCommands
     public static bool Has(Job job) =>
         !job.IsTransaction
         && Job.CommandOf(job.Commands[0])
-            is { Users: CommandUsers.Nodes, Name: NodeCommands.Read or NodeCommands.Write or NodeCommands.Sync or NodeCommands.Flush or NodeCommands.Barrier };
+            is { Users: CommandUsers.Nodes, Name: NodeCommands.Read or NodeCommands.Values or NodeCommands.Write or NodeCommands.Sync or NodeCommands.Flush or NodeCommands.Barrier };
 
     /// <summary>Encodes a container as a word or a reply.</summary>
     public static byte[] BytesOf(Container container)

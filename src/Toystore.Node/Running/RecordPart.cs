@@ -5,6 +5,7 @@ using Toystore.Core.Logs;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Peers.Messages;
+using Toystore.Storage;
 
 namespace Toystore.Node.Running;
 
@@ -60,6 +61,18 @@ internal sealed record RecordPart(Slot Slot, long Number, int Offset, bool IsLas
     public static RecordPart Read(ref ByteReader from) =>
         new(from.Slot(), from.Long(), from.Number(int.MaxValue), from.Bool(), from.Number(int.MaxValue), from.Counted());
 
+    /// <summary>Adds the records to a list, without decoding their containers. Returns false if the bytes are malformed.</summary>
+    public bool TryAddRecordsTo(List<EncodedRecord> records)
+    {
+        var from = new ByteReader(Bytes);
+        while (!from.IsAtEnd && !from.HasFailed)
+        {
+            records.Add(new EncodedRecord(new StoreKey(StoreArea.Data, Slot, from.Key()), from.Counted()));
+        }
+
+        return from.IsWhole;
+    }
+
     /// <summary>Writes the part.</summary>
     public void Write(ByteWriter to)
     {
@@ -70,4 +83,12 @@ internal sealed record RecordPart(Slot Slot, long Number, int Offset, bool IsLas
         to.Count(Count);
         to.Counted(Bytes.Span);
     }
+}
+
+/// <summary>A record of a <see cref="RecordPart"/>, with the bytes of its container.</summary>
+internal readonly record struct EncodedRecord(StoreKey Place, ReadOnlyMemory<byte> Container)
+{
+    /// <summary>Returns the container.</summary>
+    /// <exception cref="StoreException">The bytes are malformed.</exception>
+    public Container Decode() => RecordCommands.ContainerOf(Container) ?? throw new StoreException("A record is malformed.");
 }

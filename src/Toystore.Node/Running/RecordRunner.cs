@@ -14,6 +14,7 @@ internal sealed class RecordRunner(
     Workspace workspace,
     HotKeys keys,
     KeyLoader loader,
+    GetRunner gets,
     ConditionalWrites writes,
     Backlog backlog,
     WriteBehind behind,
@@ -31,6 +32,7 @@ internal sealed class RecordRunner(
         return Job.CommandOf(request).Name switch
         {
             NodeCommands.Read => Read(request),
+            NodeCommands.Values => gets.Run(request[1], workspace.Now, mayWait: !batch.IsAlone),
             NodeCommands.Write => Write(request),
             NodeCommands.Sync => Sync(request),
             NodeCommands.Barrier => Barrier(),

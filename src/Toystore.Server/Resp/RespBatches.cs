@@ -19,6 +19,9 @@ internal sealed class RespBatches(ToystoreNode node, TimeProvider time)
     /// <summary>The order that connections have to keep; null while the node takes no requests.</summary>
     public JobOrder? Order => node.CommandsFor(writes: false, out _)?.Order;
 
+    /// <summary>True if the cluster has a log. Of the requests for global keys, only <c>GET</c> then joins batches.</summary>
+    public bool HasLog => node.CommandsFor(writes: false, out _)?.HasLog == true;
+
     /// <summary>Returns the limit on pipelines of local or of global keys; null while the node takes no requests.</summary>
     public PipelineLimit? PipelinesFor(bool isLocal) =>
         node.CommandsFor(writes: false, out _) is not { } commands ? null
@@ -27,6 +30,9 @@ internal sealed class RespBatches(ToystoreNode node, TimeProvider time)
 
     /// <summary>True if the first argument of a request is a local key. That decides which limits the request is under.</summary>
     public bool IsLocal(RespRequest request) => request is { Problem: null, Count: > 1 } && node.IsLocal(request.Word(1));
+
+    /// <summary>True for a local key.</summary>
+    public bool IsLocal(Key key) => node.IsLocal(key.Span);
 
     /// <summary>Returns the batch for a read of a key, as <see cref="OpenBatches.Open"/> does.</summary>
     public OpenBatches.Batch? OpenReads(ReadOnlySpan<byte> key) => _batches.Open(OpenBatches.Kind.Reads, isLocal: node.IsLocal(key));
@@ -38,7 +44,7 @@ internal sealed class RespBatches(ToystoreNode node, TimeProvider time)
     /// <summary>Announces the keys of those requests to the store that may be reads, which are carried out as they join.</summary>
     public void Prefetch(ReadOnlySpan<RespRequest> requests, int database)
     {
-        if (node.Records is not { } store)
+        if (HasLog || node.Records is not { } store)
         {
             return;
         }

@@ -9,7 +9,7 @@ namespace Toystore.Storage.Rocks;
 /// </summary>
 internal sealed unsafe class UnsavedVotes
 {
-    private const long BytesMax = 4 << 20;
+    private const long BytesMax = 96 << 20;
     private const int OverheadBytes = 128;
 
     private readonly Dictionary<StoreKey, (nint Start, int Length)> _records = []; // in native memory

@@ -178,7 +178,7 @@ internal sealed class World : IClusterUnderTest
 
     public bool HasSlowNodes => Shape.FaultKinds.Contains(FaultKind.Stall);
 
-    public bool MayPausePipelines => Shape.RequestsMax < 1000; // far more than all clients ever have under way
+    public bool MayPausePipelines => Shape.RequestsMax < 1000 || Shape.Log is not null; // far more than all clients ever have under way
 
     public bool ExcusesNoDamage => Shape.ExcusesNoDamage;
 

@@ -38,6 +38,7 @@ internal sealed partial class RequestBatch(RequestBatchServices services, WriteD
     private readonly List<PlainRead> _reads = [];
     private readonly List<WritePlace> _places = []; // for each write
     private readonly BatchedWrites _writes = new(services.BatchedWritesServices, durability ?? services.Limits.Durability);
+    private readonly GatheredGets _gets = new();
     private BatchCalls? _questions; // requests for other owners' digests, values or last writes; null if there are none
     private BatchCalls? _forwarded; // writes to keys of which this node has no copy
     private readonly Reach.OfBatch _reach = new(services.Peers);
@@ -51,6 +52,9 @@ internal sealed partial class RequestBatch(RequestBatchServices services, WriteD
 
     /// <summary>True if the requests have been routed here, by this node or another, and are not sent on.</summary>
     public bool IsRouted { get; init; }
+
+    /// <summary>The way to the log's leader, which reads global keys; null if the cluster has no log.</summary>
+    public IWays? Ways { get; init; }
 
     /// <summary>True if the requests that have joined are for local keys.</summary>
     public bool IsLocal { get; private set; }
@@ -77,6 +81,12 @@ internal sealed partial class RequestBatch(RequestBatchServices services, WriteD
     public BatchRead TryRead(Key key, Span<byte> buffer, out Range value)
     {
         value = default;
+        if (Ways is not null && Begins(key) && !IsLocal)
+        {
+            _gets.Add(key);
+            return BatchRead.Awaited;
+        }
+
         if (!Takes(key, out var slot))
         {
             return Decline(BatchRead.NotTaken);
@@ -164,7 +174,9 @@ internal sealed partial class RequestBatch(RequestBatchServices services, WriteD
             return default;
         }
 
-        return NeedsOthers ? EndAsync(cluster, deadline) : _writes.EndHereAsync(cluster, deadline);
+        return _gets.Count > 0 ? _gets.RunAsync(Ways!, deadline)
+            : NeedsOthers ? EndAsync(cluster, deadline)
+            : _writes.EndHereAsync(cluster, deadline);
     }
 
     /// <summary>
@@ -188,6 +200,11 @@ internal sealed partial class RequestBatch(RequestBatchServices services, WriteD
     /// </summary>
     public bool IsConfirmed(int read)
     {
+        if (_gets.Count > 0)
+        {
+            return _gets.IsRead(read);
+        }
+
         var (question, digest) = _reads[read];
         var value = _reads[read].Value;
         if (value != NoQuestion)
@@ -214,6 +231,12 @@ internal sealed partial class RequestBatch(RequestBatchServices services, WriteD
     /// </summary>
     public bool TryValueOf(int read, out ReadOnlyMemory<byte>? value)
     {
+        if (_gets.Count > 0)
+        {
+            value = _gets.ValueOf(read);
+            return true;
+        }
+
         var question = _reads[read].Value;
         value = question >= 0 ? (_questions![question].Reply as PeerReply.HeldValue)?.Value : null;
         return question >= 0;
@@ -223,7 +246,7 @@ internal sealed partial class RequestBatch(RequestBatchServices services, WriteD
     public bool AwaitsValues { get; private set; }
 
     /// <summary>True if other owners have to take part. Nothing has been asked or done before the batch is ended.</summary>
-    public bool NeedsOthers => _questions is not null || _forwarded is not null || _writes.HaveOtherOwners;
+    public bool NeedsOthers => _gets.Count > 0 || _questions is not null || _forwarded is not null || _writes.HaveOtherOwners;
 
     /// <summary>Makes the batch ready for other requests.</summary>
     public void Clear()
@@ -239,6 +262,7 @@ internal sealed partial class RequestBatch(RequestBatchServices services, WriteD
         _forwarded = null;
         AwaitsValues = false;
         _forwardedBytes = 0;
+        _gets.Clear();
         _reads.Clear();
         _places.Clear();
         _writes.Clear();
@@ -283,7 +307,7 @@ internal sealed partial class RequestBatch(RequestBatchServices services, WriteD
     // Turns a request away. An empty batch drops its snapshot, so that the next request uses the current topology.
     private T Decline<T>(T refusal)
     {
-        if (_reads.Count + _places.Count == 0)
+        if (_gets.Count + _reads.Count + _places.Count == 0)
         {
             _cluster = null;
         }
@@ -427,10 +451,16 @@ internal sealed partial class RequestBatch(RequestBatchServices services, WriteD
         public int Value { get; init; } = NoQuestion;
     }
 
-    // True if the slot of a key is not about to move, and nothing keeps this node from answering now. The first key picks the view.
+    // True if a key may join, and its slot is not about to move.
     private bool Takes(Key key, out Slot slot)
     {
         slot = Slot.Of(key);
+        return Begins(key) && _cluster!.Ring.IsSettled(slot);
+    }
+
+    // True if nothing keeps this node from answering for a key now. The first key picks the view.
+    private bool Begins(Key key)
+    {
         if (ElementKeys.Has(key.Span))
         {
             return false;
@@ -451,7 +481,7 @@ internal sealed partial class RequestBatch(RequestBatchServices services, WriteD
             _now = UnixTime.From(services.Time.GetUtcNow());
         }
 
-        return _cluster.Ring.IsSettled(slot) && _cluster.For(key) == _cluster;
+        return _cluster.For(key) == _cluster;
     }
 }
 
