@@ -186,6 +186,9 @@ internal sealed class StoreBatch
     /// <summary>The changes, in order. If a key has several, the last one counts.</summary>
     public ReadOnlySpan<StoreChange> Changes => _count == 1 ? new ReadOnlySpan<StoreChange>(in _only) : _changes.AsSpan(0, _count);
 
+    /// <summary>True if the store has never had a record under any key that the batch puts, which spares it the lookups.</summary>
+    public bool HasOnlyNewKeys { get; init; }
+
     /// <summary>
     /// True if the batch leaves less data than before, or will once its tombstones are purged. Like a batch that only deletes, it may use
     /// part of the room that is kept in reserve.

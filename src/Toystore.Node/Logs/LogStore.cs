@@ -62,7 +62,7 @@ internal sealed class LogStore(IStore store, TimeProvider time)
         var outdated = piece.Previous == piece.Cut ? _segments.Count : _segments.TakeWhile(each => each.End <= piece.Cut.Index).Count();
 
         // A full disk is emptied through the log, so the log may use the reserve.
-        var batch = new StoreBatch { MakesRoom = true, Expected = outdated + 1 };
+        var batch = new StoreBatch { MakesRoom = true, HasOnlyNewKeys = true, Expected = outdated + 1 };
         foreach (var (number, _) in _segments.Take(outdated))
         {
             batch.Delete(PlaceOf(number));

@@ -40,6 +40,7 @@ internal sealed class ReplicatedLog(
     private static readonly TimeSpan AfterFailedWrite = TimeSpan.FromMilliseconds(100);
 
     private readonly ConcurrentQueue<Action> _inbox = new(); // bounded by the calls that peers and clients may have under way
+    private readonly Dictionary<NodeId, Deadline> _askAt = [];
     private volatile LogVoter? _voter; // null until the disk has been read
     private volatile LogLeader? _leader;
     private volatile ITenure? _tenure;
@@ -316,7 +317,15 @@ internal sealed class ReplicatedLog(
         var piece = (message as LogMessage.Append)?.Piece ?? (message as LogMessage.Fetched)?.Piece;
         var bytes = new ArrayBufferWriter<byte>(LogCodec.SizeBound(piece));
         new ByteWriter(bytes).Message(message);
-        var request = new PeerRequest.ToVoter(bytes.WrittenMemory);
+
+        // Only an answer that stays away shows that a connection is dead, so some messages ask for one.
+        var isOneWay = _askAt.TryGetValue(to, out var askAt) && !askAt.HasPassed(time);
+        if (!isOneWay)
+        {
+            _askAt[to] = Deadline.After(Options.Heartbeat / 2, time);
+        }
+
+        var request = new PeerRequest.ToVoter(bytes.WrittenMemory) { IsOneWay = isOneWay };
         var reply = await peers.CallAsync(to, cluster.Now.Epoch, request, Deadline.After(MessageTimeout, time), CancellationToken.None);
         if (reply is PeerReply.Unreachable)
         {

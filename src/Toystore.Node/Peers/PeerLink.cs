@@ -169,6 +169,12 @@ internal sealed class PeerLink : IAsyncDisposable
             return new(new PeerReply.Unreachable(IgnoredPings));
         }
 
+        if (connection is not null && request is PeerRequest.ToVoter { IsOneWay: true })
+        {
+            var queued = connection.Sender.Append(new(FrameFormat.Unanswered, epoch, deadline, request, trace, sizeBound), out _);
+            return new(queued == Queued.Done ? PeerReply.Here.Instance : Refusal(queued));
+        }
+
         var call = _calls.TryAdd(deadline.Timestamp, connection, isForClients, isBackground);
         if (call is null)
         {

@@ -479,6 +479,11 @@ internal sealed class PeerSession
 
     private void Answer(ulong requestId, PeerReply reply)
     {
+        if (requestId == FrameFormat.Unanswered)
+        {
+            return;
+        }
+
         try
         {
             var size = reply.SizeBound;

@@ -26,13 +26,19 @@ internal sealed class GetRunner(HotKeys keys, KeyLoader loader, Owner own, IStor
         foreach (var key in _keys)
         {
             var slot = Slot.Of(key);
-            if (keys.Find(key) is null && own.TryPeekValue(slot, key, keys.NeededIn(slot), now, _record, out var range))
+            var hot = keys.Find(key);
+            if (hot is null && own.TryPeekValue(slot, key, keys.NeededIn(slot), now, _record, out var range))
             {
                 Write(to, range is { } found ? _record.AsSpan(found) : default, isThere: range is not null);
                 continue;
             }
 
-            var hot = keys.Use(key);
+            // Reading does not keep a key in memory if the copy will do.
+            if (hot is not { HasRecord: true } || !own.Has(slot))
+            {
+                hot = keys.Use(key);
+            }
+
             if (loader.TryLoadRecord(hot) && hot.HeadAt(now) is null)
             {
                 var value = Presentation.OneValue(hot.Record, now);

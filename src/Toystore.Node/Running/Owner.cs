@@ -58,6 +58,9 @@ internal sealed class Owner(
         }
     }
 
+    /// <summary>True if this node owns a slot.</summary>
+    public bool Has(Slot slot) => cluster.Now.Whole.Owns(slot);
+
     /// <summary>Returns the copy of a key if it is at a position, and needs no read of the disk; otherwise null.</summary>
     public Container? Peek(Slot slot, Key key, long needed)
     {

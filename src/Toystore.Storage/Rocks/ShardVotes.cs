@@ -37,7 +37,8 @@ internal sealed class ShardVotes(ShardDatabase database, RecordSaver saver, Shar
 
                 count++;
                 bytes += change.Bytes.Length;
-                if (count > NewVotesMax || !_votes.HasRoomFor(bytes) || database.MayBeThere(StoreKeyBytes.Write(change.Key, buffer)))
+                var fits = count <= NewVotesMax && _votes.HasRoomFor(bytes);
+                if (!fits || (!request.Batch.HasOnlyNewKeys && database.MayBeThere(StoreKeyBytes.Write(change.Key, buffer))))
                 {
                     return false;
                 }

@@ -43,6 +43,9 @@ internal static class FrameFormat
     /// <summary>The size in bytes above which a frame travels on the bulk lane.</summary>
     public const int BulkBytesMin = 64 * 1024;
 
+    /// <summary>The id of a request that gets no answer.</summary>
+    public const ulong Unanswered = ulong.MaxValue;
+
     /// <summary>
     /// The flag bits that a receiver ignores if it does not know them. Any other unknown bit closes the connection.
     /// </summary>

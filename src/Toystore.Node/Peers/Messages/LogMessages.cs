@@ -6,6 +6,9 @@ internal abstract partial record PeerRequest
     /// <summary>Brings a <see cref="LogMessage"/> to a voter. Answered by <see cref="PeerReply.Here"/> at once.</summary>
     public sealed record ToVoter(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
+        /// <summary>True if the caller may get that answer from its own link, once the request is queued. Not sent.</summary>
+        public bool IsOneWay { get; init; }
+
         internal override FrameType Type => FrameType.ToVoter;
     }
 
