@@ -29,6 +29,9 @@ internal sealed record ClusterShape(int Members = 3, int N = 3, int R = 2, int W
     /// <summary>True for the few owner sets of a new cluster; false for mixed ones, among which a test finds any owners.</summary>
     public bool IsLaidOut { get; init; }
 
+    /// <summary>True for a cluster with a log in the place of ballots.</summary>
+    public bool HasLog { get; init; }
+
     public Action<ToystoreOptions>? Set { get; init; }
 
     /// <summary>Where the first node publishes what it measures.</summary>
@@ -133,6 +136,11 @@ internal sealed class TestCluster
 
             return shape.Settings is { } settings ? founded.With(settings) : founded;
         });
+        if (shape.HasLog)
+        {
+            _topology = _topology.With(VoterChoice.First(_topology));
+        }
+
         for (var i = 0; i < shape.Members; i++)
         {
             Nodes.Add(new TestNode(_topology.Members[i].Id, new NodeClock(loop), new MemoryStore()));

@@ -1,0 +1,95 @@
+using Toystore.Node.Peers.Messages;
+using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Clients;
+
+/// <summary>How quorum requests and the fallback work beside the log.</summary>
+public sealed class WaysTests
+{
+    [Fact]
+    public void A_quorum_read_shows_a_write_that_only_the_log_has() =>
+        LogWorld.Run(async cluster =>
+        {
+            await cluster.AskAsync(1, "set k logged");
+            Assert.Equal("logged", await cluster.ReadAsync(2, "k", r: 2));
+            Assert.Equal("-", await cluster.ReadAsync(2, "k", r: 1));
+        });
+
+    [Fact]
+    public void A_command_sees_a_quorum_write_of_a_key_that_the_leader_has_in_memory() =>
+        LogWorld.Run(async cluster =>
+        {
+            await cluster.AskAsync(1, "set lww:n 1");
+            await cluster.PutAsync(2, "lww:n", "41", w: 2);
+            Assert.Equal("42", await cluster.AskAsync(1, "incr lww:n"));
+        });
+
+    [Fact]
+    public void Requests_with_a_quorum_of_one_do_not_wait_for_a_hung_leader() =>
+        LogWorld.Run(async cluster =>
+        {
+            cluster.Isolate(0, Passage.LoseRequest);
+            Assert.InRange((await cluster.TimeAsync(() => cluster.PutAsync(1, "k", "v", w: 1))).Milliseconds, 0, 100);
+            Assert.Equal(("v", 0), await cluster.TimeAsync(() => cluster.ReadAsync(1, "k", r: 1)));
+        });
+
+    [Fact]
+    public void Of_two_conditional_writes_on_one_base_only_one_wins() =>
+        LogWorld.Run(async cluster =>
+        {
+            var options = new WriteOptions { Precondition = new Precondition.Absent() };
+            var outcomes = await Task.WhenAll(
+                cluster[1].PutAsync("k", TestCluster.Value("one"), options).AsTask(),
+                cluster[2].PutAsync("k", TestCluster.Value("two"), options).AsTask()
+            );
+            Assert.Single(outcomes.OfType<WriteOutcome.Done>());
+            Assert.Single(outcomes.OfType<WriteOutcome.PreconditionFailed>());
+        });
+
+    [Fact]
+    public void A_conditional_write_with_its_own_W_is_at_so_many_owners_when_it_is_answered() =>
+        LogWorld.Run(async cluster =>
+        {
+            var options = new WriteOptions { Precondition = new Precondition.Absent(), W = 3 };
+            Assert.Equal(3, Assert.IsType<WriteOutcome.Done>(await cluster[1].PutAsync("k", TestCluster.Value("v"), options)).Copies);
+            Assert.Equal(["v", "v", "v"], await Task.WhenAll(Enumerable.Range(0, 3).Select(node => cluster.ReadAsync(node, "k", r: 1))));
+        });
+
+    [Fact]
+    public void Both_sides_of_a_partition_add_to_a_set_and_only_the_side_with_the_log_pops() =>
+        LogWorld.Run(LogWorld.Five, async cluster =>
+        {
+            var cart = cluster.KeyWhere(static owners => owners.Contains(0) && owners.Contains(3));
+            await cluster.CallAsync(0, $"sadd {cart} before");
+            await cluster.PassAsync(LogWorld.Settling);
+            cluster.Part(3, 4);
+            await cluster.PassAsync(3000);
+            Assert.Equal("1", await cluster.CallAsync(1, $"sadd {cart} larger"));
+            Assert.Equal("1", await cluster.CallAsync(3, $"sadd {cart} smaller"));
+            Assert.Equal("CLUSTERDOWN", await cluster.CallAsync(3, $"spop {cart}"));
+            Assert.Equal("1", await cluster.CallAsync(1, $"smove {cart} other before"));
+            cluster.Heal();
+            await cluster.PassAsync(6 * LogWorld.Settling);
+            Assert.Equal("[larger smaller]", await cluster.CallAsync(2, $"smembers {cart}"));
+        });
+
+    [Fact]
+    public void The_commands_of_a_client_keep_their_order_while_one_of_them_waits_for_its_key() =>
+        LogWorld.Run(LogWorld.Five, async cluster =>
+        {
+            var far = cluster.KeyWhere(static owners => !owners.Contains(0));
+            var near = cluster.KeyWhere(static owners => owners.Contains(0));
+            for (var owner = 1; owner < 5; owner++)
+            {
+                cluster.Link(0, owner).DelayOf = static request => TimeSpan.FromMilliseconds(request is PeerRequest.ToOwner ? 100 : 0);
+            }
+
+            var client = cluster.SessionAt(1);
+            var first = client.CallAsync($"incr {far}");
+            var second = client.CallAsync($"incr {near}");
+            await cluster.PassAsync(50);
+            Assert.Equal(("nil", 0), await cluster.TimeAsync(() => cluster.CallAsync(2, $"get {near}")));
+            Assert.Equal(["1", "1"], await Task.WhenAll(first, second));
+        });
+}

@@ -1,0 +1,155 @@
+using Toystore.Node.Peers.Messages;
+using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Logs;
+
+/// <summary>What clients see when the log's leader, a link or a disk fails.</summary>
+public sealed class TakeoverTests
+{
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void A_dead_leader_is_replaced_within_a_second_by_one_that_has_its_unwritten_effects(int members) =>
+        LogWorld.Run(LogWorld.Three with { Members = members }, async cluster =>
+        {
+            Assert.Equal("1", await cluster.AskAsync(1, "incr n"));
+            Assert.Equal("2", await cluster.AskAsync(1, "rpush q a b"));
+            Assert.Equal("a", await cluster.AskAsync(2, "lpop q"));
+            cluster.Crash(0);
+            var (reply, took) = await cluster.TimeAsync(() => cluster.AskAsync(2, "incr n"));
+            Assert.Equal("2", reply);
+            Assert.InRange(took, 0, 1000);
+            Assert.Equal("[b]", await cluster.AskAsync(1, "lrange q 0 -1"));
+        });
+
+    [Fact]
+    public void A_hung_leader_delays_an_operation_by_little_more_than_a_second_and_it_runs_once() =>
+        LogWorld.Run(async cluster =>
+        {
+            Assert.Equal("1", await cluster.AskAsync(2, "incr n"));
+            cluster.Isolate(0, Passage.LoseRequest);
+            var (reply, took) = await cluster.TimeAsync(() => cluster.AskAsync(2, "incr n"));
+            Assert.Equal("2", reply);
+            Assert.InRange(took, 0, 1300);
+        });
+
+    [Fact]
+    public void An_operation_whose_reply_is_lost_with_the_leader_gets_it_from_the_next_one() =>
+        LogWorld.Run(async cluster =>
+        {
+            Assert.Equal("2", await cluster.AskAsync(2, "rpush q a b"));
+            cluster.Link(2, 0).Rule = static request => request is PeerRequest.RunBatch ? Passage.LoseReply : Passage.Deliver;
+            var popping = cluster.AskAsync(2, "lpop q");
+            await cluster.PassAsync(20);
+            Assert.Equal("[b]", await cluster.AskAsync(1, "lrange q 0 -1"));
+            cluster.Crash(0);
+            Assert.Equal("a", await popping);
+            Assert.Equal("[b]", await cluster.AskAsync(1, "lrange q 0 -1"));
+        });
+
+    [Fact]
+    public void A_replaced_leader_answers_no_read_from_its_memory() =>
+        LogWorld.Run(async cluster =>
+        {
+            Assert.Equal("OK", await cluster.AskAsync(0, "set k old"));
+            cluster.Isolate(0, Passage.LoseRequest);
+            var reading = cluster.AskAsync(0, "get k");
+            Assert.Equal("OK", await cluster.AskAsync(1, "set k new"));
+            cluster.Heal();
+            Assert.Equal("new", await reading);
+        });
+
+    [Fact]
+    public void A_leader_that_returns_follows_its_successor_and_delays_nothing() =>
+        LogWorld.Run(async cluster =>
+        {
+            cluster.Crash(0);
+            Assert.Equal("1", await cluster.AskAsync(1, "incr n"));
+            var successor = cluster.Leader();
+            await cluster.StartAsync(0);
+            for (var count = 2; count < 40; count++)
+            {
+                Assert.Equal(($"{count}", 0), await cluster.TimeAsync(() => cluster.AskAsync(2, "incr n")));
+                await cluster.PassAsync(100);
+            }
+
+            Assert.Equal(successor, cluster.Leader());
+        });
+
+    [Fact]
+    public void A_leader_that_stops_hands_over_at_once() =>
+        LogWorld.Run(async cluster =>
+        {
+            Assert.Equal("1", await cluster.AskAsync(2, "incr n"));
+            await cluster.StopAsync(0);
+            var (reply, took) = await cluster.TimeAsync(() => cluster.AskAsync(2, "incr n"));
+            Assert.Equal("2", reply);
+            Assert.InRange(took, 0, 100);
+        });
+
+    [Fact]
+    public void A_node_whose_link_to_the_leader_is_cut_goes_through_another_voter() =>
+        LogWorld.Run(async cluster =>
+        {
+            Assert.Equal("1", await cluster.AskAsync(2, "incr n"));
+            cluster.Cut(0, 2, Passage.LoseRequest);
+            var (reply, took) = await cluster.TimeAsync(() => cluster.AskAsync(2, "incr n"));
+            Assert.Equal("2", reply);
+            Assert.InRange(took, 0, 1000);
+            await cluster.PassAsync(3000);
+            Assert.Equal(("3", 0), (await cluster.AskAsync(2, "incr n"), cluster.Leader()));
+        });
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_voter_whose_disk_hangs_delays_nothing(int hung) =>
+        LogWorld.Run(async cluster =>
+        {
+            cluster.Nodes[hung].Store.HoldWrites();
+            for (var count = 1; count < 20; count++)
+            {
+                Assert.Equal(($"{count}", 0), await cluster.TimeAsync(() => cluster.AskAsync(2, "incr n")));
+                await cluster.PassAsync(500);
+            }
+        });
+
+    [Fact]
+    public void A_write_is_not_answered_before_two_disks_have_it() =>
+        LogWorld.Run(async cluster =>
+        {
+            cluster.Nodes[1].Store.HoldWrites();
+            cluster.Nodes[2].Store.HoldWrites();
+            var writing = cluster.AskAsync(0, "incr n");
+            await cluster.PassAsync(500);
+            Assert.False(writing.IsCompleted);
+            cluster.Nodes[2].Store.ReleaseWrites();
+            Assert.Equal("1", await writing);
+        });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_cluster_that_crashes_as_a_whole_has_the_effects_that_no_copy_had(int members) =>
+        LogWorld.Run(LogWorld.Three with { Members = members }, async cluster =>
+        {
+            Assert.Equal("1", await cluster.AskAsync(0, "incr n"));
+            Assert.True((await cluster.CopyAsync(0, "n")).IsEmpty);
+            Enumerable.Range(0, members).ToList().ForEach(cluster.Crash);
+            await Task.WhenAll(Enumerable.Range(0, members).Select(cluster.StartAsync));
+            await cluster.PassAsync(3000);
+            Assert.Equal("2", await cluster.AskAsync(members - 1, "incr n"));
+        });
+
+    [Fact]
+    public void A_node_that_is_no_voter_follows_a_takeover() =>
+        LogWorld.Run(LogWorld.Three with { Members = 4 }, async cluster =>
+        {
+            Assert.DoesNotContain(cluster.Nodes[3].Id, cluster.Nodes[3].Engine.Snapshot.Electorate!.Voters.Members);
+            Assert.Equal("1", await cluster.AskAsync(3, "incr n"));
+            cluster.Crash(0);
+            Assert.Equal("2", await cluster.AskAsync(3, "incr n"));
+        });
+}

@@ -1,0 +1,143 @@
+using System.Text;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Running;
+using Toystore.Storage;
+using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Running;
+
+/// <summary>How the log's effects reach the copies, and come back from them.</summary>
+public sealed class WritingBehindTests
+{
+    private static readonly string Large = new('x', 2000); // such an element has a record of its own
+
+    [Fact]
+    public void The_writes_of_an_interval_are_one_record_at_each_owner() =>
+        LogWorld.Run(async cluster =>
+        {
+            for (var count = 0; count < 50; count++)
+            {
+                await cluster.AskAsync(1, "incr n");
+            }
+
+            await cluster.PassAsync(1100);
+            for (var node = 0; node < 3; node++)
+            {
+                Assert.Equal(1, RecordsAskedOf(cluster.Nodes[node]));
+                Assert.Equal("50", Encoding.ASCII.GetString((await cluster.CopyAsync(node, "n")).LastWrite!.Value.Span));
+            }
+        });
+
+    [Fact]
+    public void An_element_that_comes_and_goes_leaves_no_record_but_its_key_gets_a_tombstone() =>
+        LogWorld.Run(async cluster =>
+        {
+            await cluster.AskAsync(1, $"rpush q {Large}");
+            await cluster.PassAsync(2000);
+            Assert.Equal(Large, await cluster.AskAsync(1, "lpop q"));
+            await cluster.PassAsync(LogWorld.Settling);
+            Assert.Equal(1, RecordsAskedOf(cluster.Nodes[2]));
+            Assert.True((await cluster.CopyAsync(2, "q")).IsTombstone);
+        });
+
+    [Fact]
+    public void An_idle_leader_keeps_no_keys_and_its_voters_keep_few_segments() =>
+        LogWorld.Run(async cluster =>
+        {
+            for (var count = 0; count < 200; count++)
+            {
+                await cluster.AskAsync(1, $"set k{count} {Large}");
+            }
+
+            await cluster.PassAsync(LogWorld.Settling);
+            Assert.Equal(0, ((Tenure)cluster.Nodes[0].Engine.Log!.Tenure!).HotKeys);
+            foreach (var node in cluster.Nodes)
+            {
+                var page = await node.Store.Kept.ScanAsync(StoreArea.Votes, default, null, default, 1000, 1 << 20, CancellationToken.None);
+                Assert.InRange(page.Records.Count, 1, 5);
+            }
+
+            Assert.Equal(Large, await cluster.AskAsync(2, "get k7"));
+        });
+
+    [Fact]
+    public void A_leader_loads_a_collection_that_it_does_not_own_from_the_only_owner_that_is_up() =>
+        LogWorld.Run(LogWorld.Five, async cluster =>
+        {
+            var key = cluster.KeyWhere(static owners => !owners.Contains(0));
+            await cluster.AskAsync(0, $"rpush {key} {Large}1 {Large}2 {Large}3");
+            await cluster.AskAsync(0, $"lpop {key}");
+            await cluster.PassAsync(2 * LogWorld.Settling);
+            await cluster.StopAsync(0);
+            await cluster.StartAsync(0);
+            var leader = cluster.Leader();
+            foreach (var owner in cluster.OwnersOf(key).Where(owner => owner != leader).Take(2))
+            {
+                cluster.Crash(owner);
+            }
+
+            await cluster.PassAsync(3000);
+            Assert.Equal($"{Large}2", await cluster.AskAsync(0, $"lpop {key}"));
+        });
+
+    [Fact]
+    public void An_owner_that_has_missed_records_does_not_answer_for_them() =>
+        LogWorld.Run(async cluster =>
+        {
+            await cluster.AskAsync(0, "set k old");
+            await cluster.PassAsync(LogWorld.Settling);
+            cluster.Crash(1);
+            await cluster.AskAsync(0, "set k new");
+            await cluster.PassAsync(LogWorld.Settling);
+            cluster.Crash(0);
+            await cluster.StartAsync(1);
+            Assert.True(cluster.Nodes[1].Engine.Positions![Slot.Of((Key)"k")] < cluster.Nodes[2].Engine.Positions![Slot.Of((Key)"k")]);
+            await cluster.PassAsync(1200);
+            Assert.Equal("new", await cluster.AskAsync(1, "get k"));
+        });
+
+    [Fact]
+    public void Records_that_too_few_owners_have_outlive_cuts_and_the_leader() =>
+        LogWorld.Run(LogWorld.Five, async cluster =>
+        {
+            var key = cluster.KeyWhere(static owners => !owners.Contains(0) && !owners.Contains(1));
+            await cluster.AskAsync(0, $"set {key} old");
+            foreach (var owner in cluster.OwnersOf(key))
+            {
+                cluster.Link(0, owner).Rule = static request =>
+                    request is Toystore.Node.Peers.Messages.PeerRequest.ToOwner ? Passage.Refuse : Passage.Deliver;
+            }
+
+            await cluster.AskAsync(0, $"set {key} new");
+            await cluster.PassAsync(2 * LogWorld.Settling);
+            Assert.True((await cluster.CopyAsync(2, key)).IsEmpty);
+            cluster.Crash(0);
+            await cluster.PassAsync(2000);
+            Assert.Equal("new", await cluster.AskAsync(1, $"get {key}"));
+        });
+
+    [Fact]
+    public void A_listing_shows_keys_that_were_only_in_the_log() =>
+        LogWorld.Run(async cluster =>
+        {
+            await cluster.AskAsync(1, "mset a 1 b 2");
+            var listed = Assert.IsType<ListOutcome.Page>(await cluster[2].ListAsync());
+            Assert.Equal(["a", "b"], listed.Keys.Select(static key => key.ToString()).Order(StringComparer.Ordinal));
+        });
+
+    [Fact]
+    public void An_operation_that_needs_several_entries_is_whole_at_the_next_leader() =>
+        LogWorld.Run(async cluster =>
+        {
+            var items = string.Join(' ', Enumerable.Range(0, 6000).Select(static index => $"{index}{new string('x', 500)}"));
+            Assert.Equal("6000", await cluster.AskAsync(1, $"rpush from {items}"));
+            Assert.Equal("OK", await cluster.AskAsync(1, "rename from to"));
+            cluster.Crash(0);
+            Assert.Equal("[0 6000]", await cluster.ExecAsync(1, "llen from", "llen to"));
+        });
+
+    private static int RecordsAskedOf(TestNode node) =>
+        node.Store.Asked.Sum(static asked => asked.Batch.Changes.ToArray().Count(static change => change.Key.Area == StoreArea.Data));
+}
