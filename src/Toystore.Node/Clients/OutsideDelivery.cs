@@ -1,4 +1,5 @@
 using Toystore.Commands;
+using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Copies;
 using Toystore.Node.Running;
@@ -8,7 +9,7 @@ using Toystore.Storage;
 namespace Toystore.Node.Clients;
 
 /// <summary>Brings the log the versions that this node's copies have got from outside it (<see cref="OutsideVersions"/>).</summary>
-internal sealed class OutsideDelivery(OutsideVersions outside, Replica replica, LogCalls calls, TimeProvider time) : BackgroundLoop
+internal sealed class OutsideDelivery(OutsideVersions outside, Replica replica, LogCalls calls, LeaderFinder finder, TimeProvider time) : BackgroundLoop
 {
     private const int RecordsAtOnce = 512;
     private const int BytesAtOnce = 512 << 10;
@@ -41,6 +42,9 @@ internal sealed class OutsideDelivery(OutsideVersions outside, Replica replica, 
 
     private async Task<bool> TryDeliverAsync(List<OutsideVersions.Unlogged> listed)
     {
+        // The log may refuse the records of some slots, and those must not hold up all others.
+        listed = [.. listed.OrderBy(static record => Slot.Of(record.Key).Index)];
+        var areAll = true;
         for (var next = 0; next < listed.Count; )
         {
             var stamp = calls.Stamp;
@@ -60,18 +64,23 @@ internal sealed class OutsideDelivery(OutsideVersions outside, Replica replica, 
 
             var stored = records.Where(static each => each.Container.LastWrite is not null).Select(static each => (each.Listed.Key, each.Container));
             var reply = stored.Any() ? await calls.RunAsync(RecordCommands.Sync(stamp, stored)).AsTask().WaitAsync(Stopping) : Reply.Ok;
-            if (reply is Reply.Error)
+            if (reply is Reply.Error && finder.Route is null)
             {
                 return false;
             }
 
-            if (reply is not Reply.Integer)
+            if (reply is Reply.Error)
+            {
+                areAll = false;
+                next = end;
+            }
+            else if (reply is not Reply.Integer)
             {
                 outside.Remove(records.Select(static each => each.Listed));
                 next = end;
             }
         }
 
-        return true;
+        return areAll;
     }
 }

@@ -196,7 +196,7 @@ internal sealed class Pipeline(
         var operations = batch.Operations;
         operations.RemoveAll(TryWithdraw);
         var jobs = operations.Select(static operation => operation.Job).ToArray();
-        var deadline = Deadline.After(timeouts * limits.TimeoutOf(batch.Bytes), time);
+        var deadline = Deadline.After(timeouts * limits.TimeoutOf(batch.Bytes) - DeductionFor(operations), time);
         var replies = jobs.Length == 0 ? [] : await sender.RunAsync(jobs, kind, deadline);
         var isOutOfReach = replies is null && finder.IsOutOfReach;
         var now = time.GetTimestamp();
@@ -232,6 +232,13 @@ internal sealed class Pipeline(
 
         unwoken?.Wake();
         Resume(CollectionsMarshal.AsSpan(batch.Lines));
+    }
+
+    // An operation that has waited for a whole timeout already does not get two more.
+    private TimeSpan DeductionFor(List<Operation> operations)
+    {
+        var since = operations.Count == 0 ? 0 : operations.Min(static each => Math.Max(each.WaitsSince, each.Line!.AnsweredAt));
+        return time.GetElapsedTime(since) > limits.Timeout ? limits.Timeout : TimeSpan.Zero;
     }
 
     private static bool MayTakeLong(Operation operation) =>

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;
 using Toystore.Tasks;
@@ -68,12 +69,34 @@ internal sealed class Sender(LeaderFinder finder, BatchService service, NodeRand
                 }
             }
 
-            return hasOpenTry ? Array.ConvertAll(jobs, static job => job.IsWrite ? Unknown : Reply.SendAgain.Instance) : null;
+            return hasOpenTry ? RepliesOfOpen(jobs) : null;
         }
         finally
         {
             _lanes.Push(lane);
         }
+    }
+
+    // A read is sent again, unless it would then see a write that its client has sent after it.
+    private static Reply[] RepliesOfOpen(Job[] jobs)
+    {
+        var replies = new Reply[jobs.Length];
+        var writers = new HashSet<ClientState>();
+        for (var index = jobs.Length - 1; index >= 0; index--)
+        {
+            var job = jobs[index];
+            if (job is { IsWrite: true, Client: { } writer })
+            {
+                writers.Add(writer);
+            }
+
+            replies[index] =
+                job.IsWrite ? Unknown
+                : job.Client is { } reader && writers.Contains(reader) ? Errors.Of(Refusals.NoLeader)
+                : Reply.SendAgain.Instance;
+        }
+
+        return replies;
     }
 
     // The leader sends back what has not begun while there is still time for its answer, and before any caller's own deadline.

@@ -2,6 +2,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
+using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Jobs;
@@ -143,13 +144,13 @@ internal sealed class Ways(
         }
 
         var shown = reads.Shown(cluster, key, container, options, reading.StandIns);
-        if (outside.IsWrittenHere(key, container))
+        if (outside.IsWrittenHere(container))
         {
             counters.CountFallback();
             return shown;
         }
 
-        if (!reach.AcceptsStale(options))
+        if (!reach.AcceptsStale(options) && options is not { R: 1, RefusesStale: false })
         {
             return refusal;
         }
@@ -158,34 +159,62 @@ internal sealed class Ways(
         return shown with { MayBeStale = true };
     }
 
-    // Brings a committed write to more owners than the log stands for, without waiting for its records.
-    private async ValueTask<WriteOutcome> AddCopiesAsync(RoutedWrite write, WriteOutcome.Done done)
+    // True for a write that replaces or outranks what the owners have, so that they must not lack anything of the log.
+    private static bool BuildsOnCopies(RoutedWrite write) =>
+        (write.Options.Policy ?? write.Snapshot.Topology.PolicyFor(write.Key)) switch
+        {
+            ConflictPolicy.Siblings => write is { Value: null, Options.Context: null },
+            ConflictPolicy.Replace => write.Options.Context is null,
+            _ => true,
+        };
+
+    // Gives the owners the log's versions of a key before a quorum write. Returns the outcome of the write if it cannot go ahead.
+    private async ValueTask<WriteOutcome?> CatchUpAsync(RoutedWrite write)
     {
         var (cluster, slot, key, _, options, deadline) = write;
-        var w = options.W!.Value;
-        if (await InTimeAsync(RecordCommands.Read(key, log.Stamp, seen: null), deadline) is Reply.Bulk(var bytes))
+        var reply = await InTimeAsync(RecordCommands.Read(key, log.Stamp, seen: null), deadline);
+        if (reply is not Reply.Bulk(var bytes))
         {
-            var request = new PeerRequest.Store(key, RecordCommands.ContainerOf(bytes)!, Durability.Fsync, TellHigher: false, Completes: false);
-            var call = new QuorumWriteCall(writeCalls, cluster, request, OwnersNeeded.Of(cluster, slot, w), deadline, MissedCopy.Leave);
-            for (var owner = 0; owner < cluster.Ring.AllOwners(slot).Length; owner++)
-            {
-                if (owner == cluster.PositionOfSelf(slot))
-                {
-                    call.MergeHere(owner);
-                }
-                else
-                {
-                    call.Send(owner);
-                }
-            }
+            return reply is Reply.Error { Cause: ErrorCause.Unavailable } && options.Sloppy != false ? null : FailureOf(reply, copies: 0);
+        }
 
-            if ((await call.DecideAsync()).State == WriteState.Done)
+        var container = RecordCommands.ContainerOf(bytes)!;
+        var isStored = !OutsideVersions.MayLagIn(container) || await TryCopyAsync(write, container, OwnersNeeded.Of(cluster, slot, isStrict: true));
+        return isStored || (options.Sloppy != false && reach.LacksWriters(cluster, slot))
+            ? null
+            : Refusals.Transient("The owners have not stored the key's last write in time; nothing was done.");
+    }
+
+    // Brings a committed write to more owners than the log stands for.
+    private async ValueTask<WriteOutcome> AddCopiesAsync(RoutedWrite write, WriteOutcome.Done done)
+    {
+        var w = write.Options.W!.Value;
+        return
+            await InTimeAsync(RecordCommands.Read(write.Key, log.Stamp, seen: null), write.Deadline) is Reply.Bulk(var bytes)
+            && await TryCopyAsync(write, RecordCommands.ContainerOf(bytes)!, OwnersNeeded.Of(write.Snapshot, write.Slot, w))
+            ? done with { Copies = w }
+            : new WriteOutcome.Unknown(w, done.Copies, "It is done, but fewer owners than you asked for have stored it so far.");
+    }
+
+    // A key's container is whole by itself, so a committed one need not wait for its slot's records.
+    private async ValueTask<bool> TryCopyAsync(RoutedWrite write, Container committed, OwnersNeeded needed)
+    {
+        var (cluster, slot, key, _, _, deadline) = write;
+        var request = new PeerRequest.Store(key, committed, Durability.Fsync, TellHigher: false, Completes: false);
+        var call = new QuorumWriteCall(writeCalls, cluster, request, needed, deadline, MissedCopy.Leave);
+        for (var owner = 0; owner < cluster.Ring.AllOwners(slot).Length; owner++)
+        {
+            if (owner == cluster.PositionOfSelf(slot))
             {
-                return done with { Copies = w };
+                call.MergeHere(owner);
+            }
+            else
+            {
+                call.Send(owner);
             }
         }
 
-        return new WriteOutcome.Unknown(w, done.Copies, "It is done, but fewer owners than you asked for have stored it so far.");
+        return (await call.DecideAsync()).State == WriteState.Done;
     }
 
     private async ValueTask<WriteAttempt> WriteByQuorumAsync(RoutedWrite write)
@@ -198,6 +227,11 @@ internal sealed class Ways(
         if (needsLog && finder.IsOutOfReach)
         {
             return Refusals.TooFewVoters;
+        }
+
+        if (BuildsOnCopies(write) && (needsLog || !isBelowOverlap) && await CatchUpAsync(write) is { } problem)
+        {
+            return problem;
         }
 
         var attempt = await writeRouter.RouteWriteAsync(write);

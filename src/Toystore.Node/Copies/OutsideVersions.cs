@@ -15,7 +15,7 @@ namespace Toystore.Node.Copies;
 /// The list needs no disk. Such a version holds its slot's floor down until the log has it, so the scan that builds the slot's tree finds
 /// it again: it is above the floor, and its dot has no term's actor.
 /// </remarks>
-internal sealed class OutsideVersions(IStore store, SlotFloors floors, CurrentCluster cluster)
+internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint mint, CurrentCluster cluster)
 {
     private const int RecordsMax = 200_000;
     private const int RescansAtOnce = 64;
@@ -23,6 +23,7 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, CurrentCl
     private readonly Lock _lock = new(); // guards the fields below
     private readonly Dictionary<Key, Unlogged> _records = [];
     private readonly SlotSet _overflowed = new(); // slots with further records, for which the list had no room
+    private long _inReachAt = mint.Now.Milliseconds; // also read without the lock
     private int _count; // of the records, to be read without the lock
 
     /// <summary>Raised when the list gets its first record.</summary>
@@ -136,22 +137,19 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, CurrentCl
         }
     }
 
-    /// <summary>
-    /// True if the last write of a record was made without the log, and has not got there from this node. The log then has no later one
-    /// that this side could have waited for.
-    /// </summary>
-    public bool IsWrittenHere(Key key, Container record)
-    {
-        if (record.LastWrite is not { } last || !IsOutside(last.Dot, record.Context.Floor))
-        {
-            return false;
-        }
+    /// <summary>True if a container has a write of the log that the copies may lack. They have all below the floor.</summary>
+    public static bool MayLagIn(Container container) =>
+        container.Siblings.ToArray().Any(version => version.Dot.Actor.Node == default && version.Dot.Time > container.Context.Floor);
 
-        lock (_lock)
-        {
-            return _records.ContainsKey(key) || _overflowed.Contains(Slot.Of(key)) || !cluster.Now.Whole.Owns(Slot.Of(key));
-        }
-    }
+    /// <summary>Notes that the log's leader is within reach, so that whatever was written so far may have a successor there.</summary>
+    public void NoteLogInReach() => Volatile.Write(ref _inReachAt, mint.Now.Milliseconds);
+
+    /// <summary>
+    /// True if the last write of a record was made since this node lost the log. The log then has no later one that this side could have
+    /// waited for.
+    /// </summary>
+    public bool IsWrittenHere(Container record) =>
+        record.LastWrite is { Dot: var dot } && IsOutside(dot, record.Context.Floor) && dot.Time.Physical.Milliseconds >= Volatile.Read(ref _inReachAt);
 
     /// <summary>Returns the listed records. While there is room, it has some of the slots scanned whose records did not fit.</summary>
     public List<Unlogged> List()

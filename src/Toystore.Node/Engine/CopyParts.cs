@@ -40,7 +40,7 @@ internal sealed class CopyParts
         if (_cluster.Now.HasLog)
         {
             Positions = new Positions(seams.Store, _shardCounters, _cluster, seams.Time, seams.Log);
-            Outside = new OutsideVersions(seams.Store, Floors, _cluster);
+            Outside = new OutsideVersions(seams.Store, Floors, Mint, _cluster);
         }
 
         Known = new KnownSlots(seams.Store, setup.Ring, basis.Self, seams.Time, seams.Log) { Marks = Marks, Positions = Positions };

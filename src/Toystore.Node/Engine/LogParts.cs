@@ -50,7 +50,7 @@ internal sealed class LogParts
         _reloads = reloads;
         _rank = new LeaderRank(basis.Cluster, seams.Store, copies.Known, parts.Reach, basis.Clock);
         var store = new LogStore(seams.Store, seams.Time);
-        Log = new ReplicatedLog(basis.Cluster, parts.Peers, store, _rank, new Random(seams.Random.Next()), seams.Time, seams.Log)
+        Log = new ReplicatedLog(basis.Cluster, parts.Peers, store, _rank, copies.Outside!, new Random(seams.Random.Next()), seams.Time, seams.Log)
         {
             Home = basis.Options.Loops?.First,
             JudgeDiskAsync = JudgeDiskAsync,
@@ -63,7 +63,7 @@ internal sealed class LogParts
         Finder = new LeaderFinder(Log, Batches, _rank, basis.Cluster, basis.Limits, basis.Wheel, seams.Time);
         Pipeline = new Pipeline(new Sender(Finder, Batches, basis.Random, seams.Time), Finder, merging, basis.Cluster, basis.Limits, seams.Time);
         Calls = new LogCalls(Pipeline, copies.Positions!, basis.Cluster, seams.Time);
-        Delivery = new OutsideDelivery(copies.Outside!, copies.Replica, Calls, seams.Time);
+        Delivery = new OutsideDelivery(copies.Outside!, copies.Replica, Calls, Finder, seams.Time);
         requests.Router.Ways = new Ways(
             Calls,
             Finder,

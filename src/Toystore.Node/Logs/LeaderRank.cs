@@ -67,8 +67,23 @@ internal sealed class LeaderRank(CurrentCluster cluster, IStore store, KnownSlot
     {
         var now = cluster.Now;
         var electorate = now.Electorate!;
-        return CountAble(electorate.Voters) < electorate.CommitQuorum || electorate.Former.Any(group => CountAble(group) < group.Needed);
+        var lacksQuorum = CountAble(electorate.Voters, now, isUnable) < electorate.CommitQuorum;
+        foreach (var group in electorate.Former)
+        {
+            lacksQuorum |= CountAble(group, now, isUnable) < group.Needed;
+        }
 
-        int CountAble(VoterGroup group) => group.Members.Count(voter => !reach.IsOutOfReach(now, voter) && isUnable?.Invoke(voter) != true);
+        return lacksQuorum;
+    }
+
+    private int CountAble(VoterGroup group, ClusterSnapshot now, Func<NodeId, bool>? isUnable)
+    {
+        var able = 0;
+        foreach (var voter in group.Members)
+        {
+            able += reach.IsOutOfReach(now, voter) || isUnable?.Invoke(voter) == true ? 0 : 1;
+        }
+
+        return able;
     }
 }

@@ -7,6 +7,7 @@ using Toystore.Core.Bytes;
 using Toystore.Core.Logs;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
@@ -30,20 +31,24 @@ internal sealed class ReplicatedLog(
     IPeers peers,
     LogStore store,
     LeaderRank rank,
+    OutsideVersions outside,
     Random random,
     TimeProvider time,
     ILogger logger
 ) : BackgroundLoop
 {
+    private const int HeartbeatBytesMax = 256;
     private static readonly LogOptions Options = new();
     private static readonly TimeSpan MessageTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan AfterFailedWrite = TimeSpan.FromMilliseconds(100);
 
     private readonly ConcurrentQueue<Action> _inbox = new(); // bounded by the calls that peers and clients may have under way
     private readonly Dictionary<NodeId, Deadline> _askAt = [];
+    private readonly Deadline _startsUntil = Deadline.After(Options.StepTimeout, time);
     private volatile LogVoter? _voter; // null until the disk has been read
     private volatile LogLeader? _leader;
     private volatile ITenure? _tenure;
+    private KeepAlive _keepAlive = null!; // made by the loop
     private Topology? _topology;
     private Deadline? _alarmAt;
     private TimeSpan _paused; // the time for which the loop could not run
@@ -69,8 +74,8 @@ internal sealed class ReplicatedLog(
     /// <summary>The work of this node as the leader; null if it does not lead.</summary>
     public ITenure? Tenure => _tenure;
 
-    /// <summary>True if this node can help to elect a leader: it has its log, and can add to it.</summary>
-    public bool IsAble => _voter is { Trust: not DiskTrust.Lost } && !IsDiskRefusing;
+    /// <summary>True if this node can help to elect a leader: it has its log or is about to, and can add to it.</summary>
+    public bool IsAble => !IsDiskRefusing && (_voter is { } voter ? voter.Trust != DiskTrust.Lost : !_startsUntil.HasPassed(time));
 
     /// <summary>An awaitable that goes on in the loop, up to the next <c>await</c>.</summary>
     public LoopTurn Turn => new(this);
@@ -174,16 +179,21 @@ internal sealed class ReplicatedLog(
         var stored = await JudgeDiskAsync(await store.LoadAsync(Stopping), Stopping);
         var voter = new LogVoter(cluster.Now.Self, cluster.Now.Electorate!, stored, Options, random, Now);
         using var alarm = time.CreateTimer(_ => Wake(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        using var keepAlive = new KeepAlive((to, bytes) => _ = CallAsync(to, new(bytes)), Options.Heartbeat, time);
+        _keepAlive = keepAlive;
         _voter = voter;
         try
         {
             while (true)
             {
-                SetAlarm(alarm, voter, TakeTurn(voter));
+                keepAlive.BeginTurn();
+                var due = TakeTurn(voter);
+                SkipPause(keepAlive.EndTurn());
+                SetAlarm(alarm, voter, due);
                 await Wakeup.WaitAsync();
                 await SocketLoop.EndOfIteration; // so that all that has arrived shares one entry
                 Stopping.ThrowIfCancellationRequested();
-                SkipPause();
+                SkipPause(time.GetElapsedTime(_alarmAt!.Value.Timestamp));
             }
         }
         finally
@@ -193,10 +203,9 @@ internal sealed class ReplicatedLog(
         }
     }
 
-    // A loop that has overslept its alarm may have unread messages. The others have not been silent for that time.
-    private void SkipPause()
+    // A loop that has been busy, or has overslept its alarm, may have unread messages. The others have not been silent for that time.
+    private void SkipPause(TimeSpan late)
     {
-        var late = time.GetElapsedTime(_alarmAt!.Value.Timestamp);
         if (late > Options.Heartbeat)
         {
             logger.LoopPaused(late.TotalSeconds);
@@ -231,6 +240,11 @@ internal sealed class ReplicatedLog(
 
         CarryOutEffects(voter);
         NoteLeader(voter);
+        if (_leader is not null && !rank.LacksQuorum())
+        {
+            outside.NoteLogInReach();
+        }
+
         if (voter.BeginWrite() is { } write)
         {
             _ = WriteAsync(voter, write);
@@ -252,19 +266,21 @@ internal sealed class ReplicatedLog(
 
     private void CarryOutEffects(LogVoter voter)
     {
+        Term? elected = null;
         while (voter.Effects.TryDequeue(out var effect))
         {
             switch (effect)
             {
                 case LogEffect.Send(var to, var message):
-                    _ = SendAsync(to, message);
+                    Send(to, message);
                     break;
                 case LogEffect.Elected(var term):
                     logger.Elected(term);
-                    _tenure = BeginTenure(term, voter.ReadAll());
+                    elected = term;
                     break;
                 case LogEffect.Deposed:
                     logger.Deposed();
+                    elected = null;
                     EndTenure();
                     break;
                 case LogEffect.Committed(var index, var piece):
@@ -277,12 +293,19 @@ internal sealed class ReplicatedLog(
                     break; // followers apply nothing, and a leader asks which of its marks are reached
             }
         }
+
+        // The replay may take long, so the followers hear of the term first.
+        if (elected is { } begun)
+        {
+            _tenure = BeginTenure(begun, voter.ReadAll());
+        }
     }
 
     private void EndTenure()
     {
         var tenure = _tenure;
         _tenure = null;
+        _keepAlive.Clear();
         tenure?.End();
     }
 
@@ -312,11 +335,15 @@ internal sealed class ReplicatedLog(
         }
     }
 
-    private async Unawaited SendAsync(NodeId to, LogMessage message)
+    private void Send(NodeId to, LogMessage message)
     {
         var piece = (message as LogMessage.Append)?.Piece ?? (message as LogMessage.Fetched)?.Piece;
         var bytes = new ArrayBufferWriter<byte>(LogCodec.SizeBound(piece));
         new ByteWriter(bytes).Message(message);
+        if (message is LogMessage.Append && bytes.WrittenCount <= HeartbeatBytesMax)
+        {
+            _keepAlive.Note(to, bytes.WrittenMemory);
+        }
 
         // Only an answer that stays away shows that a connection is dead, so some messages ask for one.
         var isOneWay = _askAt.TryGetValue(to, out var askAt) && !askAt.HasPassed(time);
@@ -325,7 +352,11 @@ internal sealed class ReplicatedLog(
             _askAt[to] = Deadline.After(Options.Heartbeat / 2, time);
         }
 
-        var request = new PeerRequest.ToVoter(bytes.WrittenMemory) { IsOneWay = isOneWay };
+        _ = CallAsync(to, new PeerRequest.ToVoter(bytes.WrittenMemory) { IsOneWay = isOneWay });
+    }
+
+    private async Unawaited CallAsync(NodeId to, PeerRequest.ToVoter request)
+    {
         var reply = await peers.CallAsync(to, cluster.Now.Epoch, request, Deadline.After(MessageTimeout, time), CancellationToken.None);
         if (reply is PeerReply.Unreachable)
         {

@@ -39,8 +39,8 @@ internal sealed class Backlog
     /// <summary>The end of the records at the last cut. Those before it that are still here have had their chance to be stored.</summary>
     public long CutAt { get; private set; }
 
-    /// <summary>The weight of the records that the last cut has kept, since too few owners have them.</summary>
-    public long RemainingWeight { get; private set; }
+    /// <summary>The weight of the records that too few owners had when the log was last to be cut.</summary>
+    public long RemainingWeight { get; set; }
 
     /// <summary>The slots that have effects without records.</summary>
     public IEnumerable<DirtySlot> Dirty => _slots.OfType<DirtySlot>().Where(static slot => slot.IsDirty);
@@ -141,11 +141,9 @@ internal sealed class Backlog
     public void Cut(long index, long end, long checkpoint, HashSet<long> stored)
     {
         CutAt = end;
-        RemainingWeight = 0;
         Sealed.RemoveAll(each => stored.Contains(each.Start));
         foreach (ref var each in CollectionsMarshal.AsSpan(Sealed)[..PlaceOf(end)])
         {
-            RemainingWeight += each.Part.Weight;
             if (each.FirstIndex < index)
             {
                 each = each with { FirstIndex = checkpoint };

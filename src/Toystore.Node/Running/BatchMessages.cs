@@ -5,7 +5,6 @@ using Toystore.Core;
 using Toystore.Core.Agreement;
 using Toystore.Core.Bytes;
 using Toystore.Core.Logs;
-using Toystore.Node.Clients;
 using Toystore.Node.Jobs;
 using Toystore.Node.Logs;
 using Toystore.Node.Peers.Messages;

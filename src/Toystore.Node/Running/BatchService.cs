@@ -53,7 +53,8 @@ internal sealed class BatchService(
         var now = cluster.Now;
         if (via == now.Self)
         {
-            return await RunAsync(named, jobs, deadline);
+            var running = RunAsync(named, jobs, deadline).AsTask();
+            return running.IsCompleted || await Alarm.EndsBeforeAsync(running, deadline, wheel) ? await running : BatchAnswer.Interrupted.Instance;
         }
 
         var digests = mayUseDigests ? _scripts.Choose(new NodeId(named.Term.Nonce), jobs) : null;

@@ -93,7 +93,8 @@ internal sealed class Cutter(
 
         // Appending records again must not cost more than the cut frees.
         var freed = entries.Bytes - _bytesAtLastCut + old.Where(each => stored.Contains(each.Start)).Sum(static each => each.Part.Weight);
-        if (remaining.Sum(static each => each.Part.Weight) > freed)
+        backlog.RemainingWeight = old.Where(each => !stored.Contains(each.Start)).Sum(static each => each.Part.Weight);
+        if (remaining.Sum(static each => (long)each.Part.Bytes.Length) > freed)
         {
             _step = new Step.Idle();
             return;

@@ -151,7 +151,8 @@ internal sealed class HotKeys(
             _unvisited--;
             var hot = _byAge.Dequeue();
             var rest =
-                _bytes > bytesMax ? RestWhenFull
+                hot.Record.Has(ValueKind.Counter) ? TimeSpan.Zero // its shares end under a floor, which only a load brings
+                : _bytes > bytesMax ? RestWhenFull
                 : now.Owns(hot.Slot) ? Rest
                 : RestWithoutCopy;
             var isBusy = hot.State is HotKeyState.Loading or HotKeyState.Lent || time.GetElapsedTime(hot.UsedAt, Timestamp) < rest;

@@ -26,7 +26,21 @@ internal sealed class KeyLoader(
     private readonly List<HotKey> _failed = [];
 
     /// <summary>True if an operation can use a key now. Otherwise begins to load it, unless it is under way or has just failed.</summary>
-    public bool TryLoad(HotKey hot, UnixTime now) => TryLoadRecord(hot) && (hot.IsLoadedAt(now) || TryLoadElements(hot, now));
+    public bool TryLoad(HotKey hot, UnixTime now)
+    {
+        if (!TryLoadRecord(hot) || !(hot.IsLoadedAt(now) || TryLoadElements(hot, now)))
+        {
+            return false;
+        }
+
+        // A fallback's head and its elements reach the log one by one. The last pop must not remove a head whose elements are to come.
+        if (hot.Elements is { } elements && hot.HeadAt(now) is { HasRecords: true } head && head.ConfirmedDigest != elements.Digest)
+        {
+            elements.AwaitsUntil = mint.Reading;
+        }
+
+        return true;
+    }
 
     /// <summary>Does the same for the key's own record, without the elements of its collection.</summary>
     public bool TryLoadRecord(HotKey hot)
@@ -106,12 +120,12 @@ internal sealed class KeyLoader(
         }
 
         hot.State = HotKeyState.Loading;
-        _ = LoadElementsAsync(hot, elements, head, keys.NeededForElementsOf(hot));
+        _ = LoadElementsAsync(hot, elements, keys.NeededForElementsOf(hot));
         return false;
     }
 
     // Nothing else touches the collection while its key is loading, so the pages are taken on whichever thread brings them.
-    private async Unawaited LoadElementsAsync(HotKey hot, CachedCollection elements, CollectionHead head, long needed)
+    private async Unawaited LoadElementsAsync(HotKey hot, CachedCollection elements, long needed)
     {
         var asked = stamp.Value;
         var outside = new List<Effect>();
@@ -139,12 +153,6 @@ internal sealed class KeyLoader(
             {
                 elements.NoteArrival(effect.Key);
             }
-        }
-
-        // A fallback's head and its elements reach the log one by one. The last pop must not remove a head whose elements are to come.
-        if (head.ConfirmedDigest != elements.Digest)
-        {
-            elements.AwaitsUntil = mint.Reading;
         }
 
         elements.IsLoaded = true;

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Toystore.Node.Clients;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Running;

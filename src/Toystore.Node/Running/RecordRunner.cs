@@ -114,6 +114,11 @@ internal sealed class RecordRunner(
             return null;
         }
 
+        if (behind.MayRefuse && records.Select(record => behind.RefusalIn(Slot.Of(record.Key), needsRoom: false)).FirstOrDefault(static each => each is not null) is { } refusal)
+        {
+            return refusal;
+        }
+
         records.ForEach(record => Merge(record.Key, record.Container));
         return Reply.Ok;
 

@@ -86,6 +86,7 @@ internal sealed class Tenure(
         if (receipt != last && last?.Batch is { } givenUp)
         {
             givenUp.IsSuperseded = true;
+            givenUp.Answer(BatchAnswer.Interrupted.Instance);
         }
 
         var isNew = receipt.Batch is null;

@@ -100,6 +100,7 @@ internal sealed class WriteBehind
 
         var stored = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _flushes.Add((_backlog.End, Deadline.After(WaitForAll, _time), stored));
+        _log.Wake();
         return stored.Task;
     }
 

@@ -10,6 +10,8 @@ namespace Toystore.Simulation.Oracles;
 /// </summary>
 internal sealed class LastWriteWins(IClusterUnderTest cluster, History history) : IOracle
 {
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(2); // after trouble, until all nodes have found the log's leader
+
     public void FirstStored(StoredDot stored, WriteOp? write)
     {
         if (write is { IsLastWrite: true, Dots.Count: > 1 })
@@ -101,6 +103,7 @@ internal sealed class LastWriteWins(IClusterUnderTest cluster, History history) 
             || history.Expectations.IsClockToBlame(write, last.Proof.Floor)
             || history.Expectations.MayBeReplacedFromBehind(history.Of(write.Key), last.Write, last.Proof.Floor)
             || IsReplaced(write, last.Proof.Floor)
+            || IsConcurrentWithLog(write, last.Proof.Floor)
         )
         {
             return;
@@ -112,6 +115,10 @@ internal sealed class LastWriteWins(IClusterUnderTest cluster, History history) 
             $"A write lost to an earlier one: {write} was acknowledged after {last.Write} had been, which {last.Proof.Copies} owners hold at {last.Proof.Floor}, and has the lower dot. {history.Ledger.Whereabouts(last.Write)}"
         );
     }
+
+    // A write that has gone on without the log cannot know a write that only the log has.
+    private bool IsConcurrentWithLog(WriteOp write, Dot earlier) =>
+        earlier.Actor.Node == default && write.Highest.Actor.Node != default && !(cluster.TogetherSince < write.BeganAt - Settling);
 
     // A write that reaches its owners late may have been replaced by then, by one that had seen it and is above the earlier one.
     private bool IsReplaced(WriteOp write, Dot earlier) =>

@@ -16,7 +16,7 @@ internal sealed class StaleReads(IClusterUnderTest cluster) : IOracle
     /// other client meanwhile. Where it is neither known nor allowed, the other oracles hold it to all that a quorum promises.
     /// </summary>
     public static bool MayAnswer(IClusterUnderTest cluster, bool isFound, Group group = default) =>
-        cluster is { AllowsStaleReads: true, HasSlowNodes: false } && (isFound || (cluster.Regions is not null && !group.IsLocal));
+        cluster is { AllowsStaleReads: true, HasSlowNodes: false } && (isFound || cluster.WritesBehind || (cluster.Regions is not null && !group.IsLocal));
 
     public void Ended(Operation operation)
     {
@@ -24,12 +24,13 @@ internal sealed class StaleReads(IClusterUnderTest cluster) : IOracle
         {
             not (ReadOp { Outcome.MayBeStale: true } or CommandOp { MayBeStale: true }) => null,
             _ when cluster.HasSlowNodes => "its majority was only slow",
-            ReadOp { Options: { Sloppy: not false, R: 1 } } when MayHaveFallenBack(operation) => null,
+            ReadOp { Options: { Sloppy: not false, R: 1 } } when MayHaveFallenBack(operation) || cluster.WritesBehind => null,
             ReadOp { Options: { Sloppy: not false, R: 1 }, Outcome: ReadOutcome.NotFound } => null,
             _ when !cluster.AllowsStaleReads => "the setting is off",
             ReadOp { Options: { Sloppy: false } or { R: not null } } => "it asked for a quorum",
             CommandOp { Kind: not CommandKind.Read } => "it is no plain read",
             _ when MayHaveFallenBack(operation) => null,
+            _ when cluster.WritesBehind => null, // without the log, even the answer of R owners counts as stale
             ReadOp { Outcome: ReadOutcome.NotFound } or CommandOp { Told: Told.Done, Shown.Count: 0, Number: 0 } =>
                 "it says that the key does not exist",
             _ => null,

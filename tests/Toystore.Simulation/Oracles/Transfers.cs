@@ -49,6 +49,7 @@ internal sealed class Transfers(IClusterUnderTest cluster, History history) : IO
         {
             if (
                 write is not { Attempts: 1, Dots: [var dot] }
+                || dot.Actor.Node == default // the log keeps its writes until the new owners have them
                 || !write.Facts.Exists(fact => fact.Group == group && fact.IsWhole && history.Ledger.Lost(write.Dots, fact, key.Key) == 0)
             )
             {

@@ -38,7 +38,7 @@ internal sealed class CleanCut(World world, FaultDriver faults, int side)
             Require($"writing {SetOf(index)}", await RunAsync(0, Words.Of("sadd", SetOf(index), "member"), Reply.One));
         }
 
-        await world.Loop.PassAsync(Pause); // for the owners beyond W
+        await world.Loop.PassAsync(Pause + world.WriteBehindMax); // for the owners beyond W
         await faults.PartitionAsync(side, async () =>
         {
             await UntilAsync("each side has declared the other dead", PeerState.Refusing);
