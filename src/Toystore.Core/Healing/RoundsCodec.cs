@@ -360,7 +360,11 @@ internal static class RoundsCodec
             reader.Require((knowing[row] & ~slots[row]) == 0);
         }
 
-        return new ExchangeTerms(process, processes, slots, tickets, floors, knowing) { Document = reader.U64(), Positions = reader.IsAtEnd ? null : SlotNumbers.Read(ref reader) };
+        return new ExchangeTerms(process, processes, slots, tickets, floors, knowing)
+        {
+            Document = reader.U64(),
+            Positions = reader.IsAtEnd ? null : SlotNumbers.Read(ref reader),
+        };
     }
 
     private static OwnerRow Row(ref ByteReader reader)

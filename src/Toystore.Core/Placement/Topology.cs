@@ -351,7 +351,8 @@ internal sealed partial class Topology
     internal Topology With(ClusterSettings settings) => Copy(Epoch, settings: settings);
 
     /// <summary>Returns the same document with other voters of its log.</summary>
-    internal Topology With(Electorate electorate) => electorate == Settings.Electorate ? this : With(Settings with { Electorate = electorate });
+    internal Topology With(Electorate electorate) =>
+        electorate == Settings.Electorate ? this : With(Settings with { Electorate = electorate });
 
     /// <summary>Returns the same document with other policies.</summary>
     internal Topology With(ConflictPolicies policies) => Copy(Epoch, policies: policies);

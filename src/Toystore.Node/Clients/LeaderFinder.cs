@@ -82,7 +82,8 @@ internal sealed class LeaderFinder : IDisposable
         {
             lock (_lock)
             {
-                return Route is null && _rank.LacksQuorum(voter => _unableUntil.TryGetValue(voter, out var until) && !until.HasPassed(_time));
+                return Route is null
+                    && _rank.LacksQuorum(voter => _unableUntil.TryGetValue(voter, out var until) && !until.HasPassed(_time));
             }
         }
     }
@@ -218,7 +219,14 @@ internal sealed class LeaderFinder : IDisposable
 
     private async Unawaited AskAsync(NodeId voter, TaskCompletionSource? answered = null)
     {
-        var answer = await _service.SendAsync(voter, default, [], false, Deadline.After(_limits.Timeout / 2, _time), CancellationToken.None);
+        var answer = await _service.SendAsync(
+            voter,
+            default,
+            [],
+            false,
+            Deadline.After(_limits.Timeout / 2, _time),
+            CancellationToken.None
+        );
         lock (_lock)
         {
             _unableUntil[voter] = answer is BatchAnswer.NoLeader { IsAble: false } ? Deadline.After(_limits.Timeout / 4, _time) : default;

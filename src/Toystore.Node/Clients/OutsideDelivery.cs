@@ -9,7 +9,8 @@ using Toystore.Storage;
 namespace Toystore.Node.Clients;
 
 /// <summary>Brings the log the versions that this node's copies have got from outside it (<see cref="OutsideVersions"/>).</summary>
-internal sealed class OutsideDelivery(OutsideVersions outside, Replica replica, LogCalls calls, LeaderFinder finder, TimeProvider time) : BackgroundLoop
+internal sealed class OutsideDelivery(OutsideVersions outside, Replica replica, LogCalls calls, LeaderFinder finder, TimeProvider time)
+    : BackgroundLoop
 {
     private const int RecordsAtOnce = 512;
     private const int BytesAtOnce = 512 << 10;
@@ -54,7 +55,9 @@ internal sealed class OutsideDelivery(OutsideVersions outside, Replica replica, 
             {
                 // A version is listed before the disk has it.
                 var key = listed[end].Key;
-                var held = replica.IsBeingWritten(StoreKey.Data(key)) ? default(HeldContainer?) : await replica.ReadRecordAsync(key, Stopping);
+                var held = replica.IsBeingWritten(StoreKey.Data(key))
+                    ? default(HeldContainer?)
+                    : await replica.ReadRecordAsync(key, Stopping);
                 if (held is { Trouble: not RecordTrouble.Unreadable, Container: var container })
                 {
                     records.Add((listed[end], container));
@@ -62,7 +65,9 @@ internal sealed class OutsideDelivery(OutsideVersions outside, Replica replica, 
                 }
             }
 
-            var stored = records.Where(static each => each.Container.LastWrite is not null).Select(static each => (each.Listed.Key, each.Container));
+            var stored = records
+                .Where(static each => each.Container.LastWrite is not null)
+                .Select(static each => (each.Listed.Key, each.Container));
             var reply = stored.Any() ? await calls.RunAsync(RecordCommands.Sync(stamp, stored)).AsTask().WaitAsync(Stopping) : Reply.Ok;
             if (reply is Reply.Error && finder.Route is null)
             {

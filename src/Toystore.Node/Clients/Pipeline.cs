@@ -52,7 +52,8 @@ internal sealed class Pipeline(
         return single.Result;
     }
 
-    public void Run(Job job, IFollowUp followUp, JobList list, int number) => Submit(new Operation(job, list, number) { FollowUp = followUp });
+    public void Run(Job job, IFollowUp followUp, JobList list, int number) =>
+        Submit(new Operation(job, list, number) { FollowUp = followUp });
 
     public ValueTask<Reply> RunInStepsAsync(Job job, Func<ValueTask<Reply>> steps)
     {
@@ -249,7 +250,8 @@ internal sealed class Pipeline(
     {
         var reply =
             operation.Job.IsAbandoned?.Invoke() == true ? Reply.NullArray.Instance
-            : operation.Job.Deadline is { } deadline && deadline.Remaining(time) <= (operation.Line!.HasFailed ? LastChance : TimeSpan.Zero) ? NoLeader
+            : operation.Job.Deadline is { } deadline && deadline.Remaining(time) <= (operation.Line!.HasFailed ? LastChance : TimeSpan.Zero)
+                ? NoLeader
             : null;
         if (reply is not null)
         {

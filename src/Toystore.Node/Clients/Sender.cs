@@ -116,7 +116,14 @@ internal sealed class Sender(LeaderFinder finder, BatchService service, NodeRand
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<BatchAnswer> TryAsync(LeaderRoute route, BatchTry named, Job[] jobs, BatchKind kind, bool isFirst, Deadline deadline)
+    private async ValueTask<BatchAnswer> TryAsync(
+        LeaderRoute route,
+        BatchTry named,
+        Job[] jobs,
+        BatchKind kind,
+        bool isFirst,
+        Deadline deadline
+    )
     {
         if (kind != BatchKind.Poll)
         {

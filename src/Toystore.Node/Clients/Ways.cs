@@ -49,7 +49,10 @@ internal sealed class Ways(
         var quorums = cluster.Ring.QuorumsOf(slot);
         var needed = options.R ?? quorums.Reads;
         var asksOwners = options.R is not null || (options.Policy ?? cluster.Topology.PolicyFor(key)) == ConflictPolicy.Siblings;
-        if (IsBelowOverlap(options.R, quorums.Copies, ConditionalWrites.CopiesOf(quorums)) || RequestQuorums.ProblemOf(needed, "R", quorums, cluster) is not null)
+        if (
+            IsBelowOverlap(options.R, quorums.Copies, ConditionalWrites.CopiesOf(quorums))
+            || RequestQuorums.ProblemOf(needed, "R", quorums, cluster) is not null
+        )
         {
             return await readRouter.ReadAsync(cluster, key, options, deadline, cancellationToken);
         }
@@ -71,7 +74,13 @@ internal sealed class Ways(
                     continue;
                 case Reply.Error { Cause: ErrorCause.Unavailable } refusal when options.Sloppy != false:
                     reading = asksOwners ? reading : await ReadOwnersAsync(cluster, key, needed, sloppy: true, deadline);
-                    return ShownWithoutLog(cluster, key, reading, options, new ReadOutcome.Unavailable(needed, reading.Answers, refusal.Detail));
+                    return ShownWithoutLog(
+                        cluster,
+                        key,
+                        reading,
+                        options,
+                        new ReadOutcome.Unavailable(needed, reading.Answers, refusal.Detail)
+                    );
                 case var failure:
                     var error = failure as Reply.Error;
                     var isTransient = error?.Cause != ErrorCause.Unavailable;
@@ -179,7 +188,8 @@ internal sealed class Ways(
         }
 
         var container = RecordCommands.ContainerOf(bytes)!;
-        var isStored = !OutsideVersions.MayLagIn(container) || await TryCopyAsync(write, container, OwnersNeeded.Of(cluster, slot, isStrict: true));
+        var isStored =
+            !OutsideVersions.MayLagIn(container) || await TryCopyAsync(write, container, OwnersNeeded.Of(cluster, slot, isStrict: true));
         return isStored || (options.Sloppy != false && reach.LacksWriters(cluster, slot))
             ? null
             : Refusals.Transient("The owners have not stored the key's last write in time; nothing was done.");
@@ -192,7 +202,10 @@ internal sealed class Ways(
         return
             await InTimeAsync(RecordCommands.Read(write.Key, log.Stamp, seen: null), write.Deadline) is Reply.Bulk(var bytes)
             && await TryCopyAsync(write, RecordCommands.ContainerOf(bytes)!, OwnersNeeded.Of(write.Snapshot, write.Slot, w))
-            ? done with { Copies = w }
+            ? done with
+            {
+                Copies = w,
+            }
             : new WriteOutcome.Unknown(w, done.Copies, "It is done, but fewer owners than you asked for have stored it so far.");
     }
 
@@ -248,13 +261,20 @@ internal sealed class Ways(
             var reading = await ReadOwnersAsync(cluster, key, covering, sloppy: !needsLog, deadline);
             var reply = reading.Container switch
             {
-                null => Errors.Of(reach.LacksReaders(cluster, slot, covering) ? ErrorCause.Unavailable : ErrorCause.Transient, reading.Detail),
+                null => Errors.Of(
+                    reach.LacksReaders(cluster, slot, covering) ? ErrorCause.Unavailable : ErrorCause.Transient,
+                    reading.Detail
+                ),
                 { LastWrite: null } => Reply.Ok,
                 var container => await InTimeAsync(RecordCommands.Sync(stamp, [(key, container)]), deadline),
             };
             if (reply is Reply.Error error && (needsLog || error.Cause != ErrorCause.Unavailable))
             {
-                return new WriteOutcome.Unknown(w, done.Copies, $"The owners have stored it, but the leader may not have it yet. {error.Detail}");
+                return new WriteOutcome.Unknown(
+                    w,
+                    done.Copies,
+                    $"The owners have stored it, but the leader may not have it yet. {error.Detail}"
+                );
             }
 
             if (reply is not Reply.Integer)
@@ -269,7 +289,11 @@ internal sealed class Ways(
         while (true)
         {
             var reading = await reader.ReadAsync(cluster, key, needed, sloppy, deadline, CancellationToken.None);
-            if (reading.Container is not null || !reading.Newer.IsThere || await learner.LearnAsync(reading.Newer, deadline) is not { } newer)
+            if (
+                reading.Container is not null
+                || !reading.Newer.IsThere
+                || await learner.LearnAsync(reading.Newer, deadline) is not { } newer
+            )
             {
                 return reading;
             }

@@ -112,8 +112,15 @@ internal sealed class LocalElements(IStore store, Replica replica, SlotFloors fl
         }
 
         records = records.ConvertAll(held => held with { Container = held.Container.Under(floor) });
-        records.RemoveAll(static held => !held.Unknowing && !held.Container.Has(ValueKind.Element) && !OutsideVersions.AreIn(held.Container));
-        return (records, page.HasUnread ? page.FirstUnread.Span.ToArray() : left.TryPeek(out var key) ? key.Span.ToArray() : next);
+        records.RemoveAll(static held =>
+            !held.Unknowing && !held.Container.Has(ValueKind.Element) && !OutsideVersions.AreIn(held.Container)
+        );
+        return (
+            records,
+            page.HasUnread ? page.FirstUnread.Span.ToArray()
+            : left.TryPeek(out var key) ? key.Span.ToArray()
+            : next
+        );
     }
 
     /// <summary>Returns the next records of a collection, to compare them with those of other owners.</summary>

@@ -106,6 +106,10 @@ internal static partial class Log
     [LoggerMessage(1327, LogLevel.Warning, "The log of a shard has lost its end. Writes that no other owner has are lost. Check the disk")]
     public static partial void OlderShard(ILogger logger);
 
-    [LoggerMessage(1328, LogLevel.Warning, "No owner has the last records of {Slots} slots, and the log no longer has them. They go on with what is left.")]
+    [LoggerMessage(
+        1328,
+        LogLevel.Warning,
+        "No owner has the last records of {Slots} slots, and the log no longer has them. They go on with what is left."
+    )]
     public static partial void RecordsLost(ILogger logger, int slots);
 }

@@ -149,7 +149,9 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
     /// waited for.
     /// </summary>
     public bool IsWrittenHere(Container record) =>
-        record.LastWrite is { Dot: var dot } && IsOutside(dot, record.Context.Floor) && dot.Time.Physical.Milliseconds >= Volatile.Read(ref _inReachAt);
+        record.LastWrite is { Dot: var dot }
+        && IsOutside(dot, record.Context.Floor)
+        && dot.Time.Physical.Milliseconds >= Volatile.Read(ref _inReachAt);
 
     /// <summary>Returns the listed records. While there is room, it has some of the slots scanned whose records did not fit.</summary>
     public List<Unlogged> List()

@@ -50,7 +50,16 @@ internal sealed class LogParts
         _reloads = reloads;
         _rank = new LeaderRank(basis.Cluster, seams.Store, copies.Known, parts.Reach, basis.Clock);
         var store = new LogStore(seams.Store, seams.Time);
-        Log = new ReplicatedLog(basis.Cluster, parts.Peers, store, _rank, copies.Outside!, new Random(seams.Random.Next()), seams.Time, seams.Log)
+        Log = new ReplicatedLog(
+            basis.Cluster,
+            parts.Peers,
+            store,
+            _rank,
+            copies.Outside!,
+            new Random(seams.Random.Next()),
+            seams.Time,
+            seams.Log
+        )
         {
             Home = basis.Options.Loops?.First,
             JudgeDiskAsync = JudgeDiskAsync,
@@ -61,7 +70,14 @@ internal sealed class LogParts
         _owners = new OwnerCalls(basis.Cluster, parts.Peers, parts.Reach, Owner, basis.Limits, basis.Wheel, seams.Time);
         Batches = new BatchService(Log, _rank, _waiters, basis.Cluster, parts.Peers, basis.Wheel, seams.Time);
         Finder = new LeaderFinder(Log, Batches, _rank, basis.Cluster, basis.Limits, basis.Wheel, seams.Time);
-        Pipeline = new Pipeline(new Sender(Finder, Batches, basis.Random, seams.Time), Finder, merging, basis.Cluster, basis.Limits, seams.Time);
+        Pipeline = new Pipeline(
+            new Sender(Finder, Batches, basis.Random, seams.Time),
+            Finder,
+            merging,
+            basis.Cluster,
+            basis.Limits,
+            seams.Time
+        );
         Calls = new LogCalls(Pipeline, copies.Positions!, basis.Cluster, seams.Time);
         Delivery = new OutsideDelivery(copies.Outside!, copies.Replica, Calls, Finder, seams.Time);
         requests.Router.Ways = new Ways(
@@ -156,12 +172,32 @@ internal sealed class LogParts
         var workspace = new Workspace(NewKeyspace(), keys, loader, planner, entries, announcer);
         var execution = new Execution(cluster, _basis.Counters, _leader.Refused);
         var longRuns = new LongRuns(Log, NewKeyspace(), workspace, execution, planner, seams.RunAside);
-        var writes = new ConditionalWrites(keys, planner, entries, announcer, _requests.WriteCoordinator, _requests.CounterWrites, cluster, limits);
+        var writes = new ConditionalWrites(
+            keys,
+            planner,
+            entries,
+            announcer,
+            _requests.WriteCoordinator,
+            _requests.CounterWrites,
+            cluster,
+            limits
+        );
         var runner = new Runner(
             Log,
             workspace,
             new CommandRunner(Log, workspace, execution, longRuns, behind, _leader.JobQueriesServices, seams.OpenBytesMax, random, time),
-            new RecordRunner(workspace, keys, loader, new GetRunner(keys, loader, Owner, seams.Store), writes, backlog, behind, stamp, longRuns, announcer),
+            new RecordRunner(
+                workspace,
+                keys,
+                loader,
+                new GetRunner(keys, loader, Owner, seams.Store),
+                writes,
+                backlog,
+                behind,
+                stamp,
+                longRuns,
+                announcer
+            ),
             longRuns,
             entries,
             behind,
@@ -189,7 +225,8 @@ internal sealed class LogParts
     {
         var question = new PeerRequest.ToVoter(default);
         var deadline = Deadline.After(_basis.Limits.Timeout, _basis.Clock);
-        return await _requests.Peers.CallAsync(member, _basis.Cluster.Now.Epoch, question, deadline, CancellationToken.None) is PeerReply.Here;
+        return await _requests.Peers.CallAsync(member, _basis.Cluster.Now.Epoch, question, deadline, CancellationToken.None)
+            is PeerReply.Here;
     }
 
     private async Task ChangeVotersAsync(Electorate present, Electorate next)
@@ -206,7 +243,8 @@ internal sealed class LogParts
                             ? new TopologyVerdict.Next(edition.Topology.With(next)) { IsProgress = true }
                             : TopologyVerdict.Settled.Instance,
                     timeout.Token
-                ) ?? Task.CompletedTask
+                )
+                ?? Task.CompletedTask
             );
         }
         catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)

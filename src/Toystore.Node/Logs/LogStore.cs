@@ -44,15 +44,7 @@ internal sealed class LogStore(IStore store, TimeProvider time)
 
         var writes = segments.Values.OfType<LogWrite>().ToList();
         var piece = writes.Count == segments.Count ? Join(writes) : null;
-        return piece is null
-            ? LogWrite.Missing with
-            {
-                Term = writes.LastOrDefault()?.Term ?? default,
-            }
-            : writes[^1] with
-            {
-                Piece = piece,
-            };
+        return piece is null ? LogWrite.Missing with { Term = writes.LastOrDefault()?.Term ?? default } : writes[^1] with { Piece = piece };
     }
 
     /// <summary>Syncs a write, and deletes the segments that it outdates. Returns false if the disk may not have it.</summary>
@@ -62,7 +54,12 @@ internal sealed class LogStore(IStore store, TimeProvider time)
         var outdated = piece.Previous == piece.Cut ? _segments.Count : _segments.TakeWhile(each => each.End <= piece.Cut.Index).Count();
 
         // A full disk is emptied through the log, so the log may use the reserve.
-        var batch = new StoreBatch { MakesRoom = true, HasOnlyNewKeys = true, Expected = outdated + 1 };
+        var batch = new StoreBatch
+        {
+            MakesRoom = true,
+            HasOnlyNewKeys = true,
+            Expected = outdated + 1,
+        };
         foreach (var (number, _) in _segments.Take(outdated))
         {
             batch.Delete(PlaceOf(number));

@@ -40,12 +40,7 @@ internal sealed class KeyReader(
         // The owners in a region may all lack a write of the voters (regions.md, rule 3).
         // The copies lag behind a log in the same way.
         var mayLag = cluster.View == OwnerView.Fallback || outside?.IsWrittenHere(reading.Record) == false;
-        return mayLag && reading.Certainty > Certainty.InRegion
-            ? reading with
-            {
-                Certainty = Certainty.InRegion,
-            }
-            : reading;
+        return mayLag && reading.Certainty > Certainty.InRegion ? reading with { Certainty = Certainty.InRegion } : reading;
     }
 
     /// <summary>Completes a round's read of one record with a strict quorum, and loads no collection.</summary>

@@ -24,7 +24,8 @@ namespace Toystore.Node.Running;
 internal readonly record struct BatchTry(ulong Sender, long Number, Term Term, long Known, bool IsAlone, TimeSpan Spare)
 {
     /// <summary>Reads what <see cref="Write"/> has written.</summary>
-    public static BatchTry Read(ref ByteReader from) => new(from.U64(), from.Long(), from.Term(), from.Long(), from.Bool(), TimeSpan.FromTicks(from.Long()));
+    public static BatchTry Read(ref ByteReader from) =>
+        new(from.U64(), from.Long(), from.Term(), from.Long(), from.Bool(), TimeSpan.FromTicks(from.Long()));
 
     /// <summary>Writes the name.</summary>
     public void Write(ByteWriter to)

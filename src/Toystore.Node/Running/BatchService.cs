@@ -54,7 +54,9 @@ internal sealed class BatchService(
         if (via == now.Self)
         {
             var running = RunAsync(named, jobs, deadline).AsTask();
-            return running.IsCompleted || await Alarm.EndsBeforeAsync(running, deadline, wheel) ? await running : BatchAnswer.Interrupted.Instance;
+            return running.IsCompleted || await Alarm.EndsBeforeAsync(running, deadline, wheel)
+                ? await running
+                : BatchAnswer.Interrupted.Instance;
         }
 
         var digests = mayUseDigests ? _scripts.Choose(new NodeId(named.Term.Nonce), jobs) : null;
@@ -64,7 +66,9 @@ internal sealed class BatchService(
         to.U8(Direct);
         named.Write(to);
         to.Bytes(encoded.Span);
-        return BatchAnswer.Of(await peers.CallAsync(via, now.Epoch, new PeerRequest.RunBatch(bytes.WrittenMemory), deadline, cancellationToken));
+        return BatchAnswer.Of(
+            await peers.CallAsync(via, now.Epoch, new PeerRequest.RunBatch(bytes.WrittenMemory), deadline, cancellationToken)
+        );
     }
 
     /// <summary>Answers another node.</summary>

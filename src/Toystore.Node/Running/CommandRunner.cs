@@ -39,7 +39,11 @@ internal sealed class CommandRunner(
         }
 
         // A key that has changed gets its next version only with its effect.
-        if (job is { IsTransaction: false, Keys: [var only] } && Keys.IfOpen(only)?.Changes > 0 && NodeCommands.AsksVersion(job.Commands[0]))
+        if (
+            job is { IsTransaction: false, Keys: [var only] }
+            && Keys.IfOpen(only)?.Changes > 0
+            && NodeCommands.AsksVersion(job.Commands[0])
+        )
         {
             workspace.Flush();
         }
@@ -150,11 +154,16 @@ internal sealed class CommandRunner(
 
     private Reply.Error? ExcessOf(Attempts attempts)
     {
-        var bytes = attempts.Found.Sum(key => Keys.IfOpen(key)?.Found is { } found ? found.String?.Bytes.Length ?? found.Collection?.Size ?? 0 : 0);
+        var bytes = attempts.Found.Sum(key =>
+            Keys.IfOpen(key)?.Found is { } found ? found.String?.Bytes.Length ?? found.Collection?.Size ?? 0 : 0
+        );
         return attempts.Found.Count > Keyspace.KeysMax
                 ? SizeErrors.Of($"A command, a transaction or a script may use at most {Keyspace.KeysMax} keys.")
             : bytes > openBytesMax
-                ? Errors.Of(ErrorCause.TooLarge, $"A transaction or a script may use at most {openBytesMax >> 20} MiB of keys; nothing was done. Split it.")
+                ? Errors.Of(
+                    ErrorCause.TooLarge,
+                    $"A transaction or a script may use at most {openBytesMax >> 20} MiB of keys; nothing was done. Split it."
+                )
             : null;
     }
 

@@ -126,6 +126,10 @@ internal sealed class ConditionalWrites(
     private WriteOutcome.Done Done(HotKey hot, WriteOptions options, VersionVector seen)
     {
         var now = cluster.Now;
-        return new WriteOutcome.Done(options.OmitsContext ? default : now.TokenOf(hot.Slot, seen), CopiesOf(now.Ring.QuorumsOf(hot.Slot)), WriteDurability.Fsync);
+        return new WriteOutcome.Done(
+            options.OmitsContext ? default : now.TokenOf(hot.Slot, seen),
+            CopiesOf(now.Ring.QuorumsOf(hot.Slot)),
+            WriteDurability.Fsync
+        );
     }
 }

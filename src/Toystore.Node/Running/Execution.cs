@@ -81,7 +81,9 @@ internal sealed class Execution(CurrentCluster cluster, NodeCounters counters, A
             case KeysNeededException { Keys: var missing } when keys.Regions.LocalPrefixAmong([.. missing]) is { } prefix:
                 return JobOutcome.Replied(job.SuitsLocalKeys ? JustLocal : Errors.LocalKey(prefix));
             case KeysNeededException { Keys: var missing }:
-                return missing.Any(static key => ElementKeys.Has(key.Span)) ? JobOutcome.Replied(Errors.ReservedKey) : JobOutcome.NeedsKeys(missing);
+                return missing.Any(static key => ElementKeys.Has(key.Span))
+                    ? JobOutcome.Replied(Errors.ReservedKey)
+                    : JobOutcome.NeedsKeys(missing);
             case QueryNeededException needed:
                 return JobOutcome.NeedsQuery(needed);
             case OrderNeededException unsorted when !isBrief:

@@ -93,7 +93,9 @@ internal sealed class Owner(
         await turn.Begun;
         var losses = positions.Losses;
         var now = cluster.Now.Whole;
-        var parts = request.Parts.Where(part => now.Owns(part.Slot) && !(request.IsRepeated && part.Number <= positions[part.Slot])).ToList();
+        var parts = request
+            .Parts.Where(part => now.Owns(part.Slot) && !(request.IsRepeated && part.Number <= positions[part.Slot]))
+            .ToList();
         var isDone = await MergeAsync(parts, now);
         if (isDone)
         {
@@ -179,7 +181,10 @@ internal sealed class Owner(
             var arrived = new Arrived[some.Length];
             for (var index = 0; index < some.Length; index++)
             {
-                var arrival = new Arrival(IsForeign: false, Newest: default, Stamp: 0) { Since = cluster.SinceUnder(now, places[index].Slot) };
+                var arrival = new Arrival(IsForeign: false, Newest: default, Stamp: 0)
+                {
+                    Since = cluster.SinceUnder(now, places[index].Slot),
+                };
                 arrived[index] = new Arrived(some[index].Value, arrival) { UsesReserve = true };
             }
 
@@ -210,7 +215,9 @@ internal sealed class Owner(
 
     // A slot's future owners copy from this disk once it follows their topology. So records that are reported under an earlier one get there.
     private async Task<OwnerAnswer> ReportAsync(Epoch epoch) =>
-        await positions.SaveAsync() is { } saved && cluster.Now.Epoch == epoch ? new OwnerAnswer.Reported(saved) : OwnerAnswer.Unable.Instance;
+        await positions.SaveAsync() is { } saved && cluster.Now.Epoch == epoch
+            ? new OwnerAnswer.Reported(saved)
+            : OwnerAnswer.Unable.Instance;
 
     private async ValueTask<OwnerAnswer> ReadAsync(IReadOnlyList<WantedRecord> records)
     {
@@ -221,7 +228,8 @@ internal sealed class Owner(
         {
             var slot = Slot.Of(key);
             var held = IsAt(slot, needed) ? await replica.ReadAsync(key, CancellationToken.None) : default(HeldContainer?);
-            var copy = held is { Unknowing: false, Trouble: not RecordTrouble.Unreadable } known && IsAt(slot, needed) ? known.Container : null;
+            var copy =
+                held is { Unknowing: false, Trouble: not RecordTrouble.Unreadable } known && IsAt(slot, needed) ? known.Container : null;
             bytes += copy is null ? 0 : ContainerCodec.SizeOf(copy);
             copies.Add(copy);
         }

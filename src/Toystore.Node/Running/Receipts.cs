@@ -49,7 +49,12 @@ internal sealed class Receipts(TimeProvider time)
     /// <summary>Forgets the senders that have been silent for a minute, as far as their entries are committed.</summary>
     public void ForgetSilent(long commit)
     {
-        foreach (var receipt in All.Where(each => each.KeptUntil.HasPassed(time) && each.End <= commit && each.Batch is not { IsFinished: false }).ToList())
+        foreach (
+            var receipt in All.Where(each =>
+                    each.KeptUntil.HasPassed(time) && each.End <= commit && each.Batch is not { IsFinished: false }
+                )
+                .ToList()
+        )
         {
             Horizon = Math.Max(Horizon, receipt.End);
             _bySender.Remove(receipt.Sender);

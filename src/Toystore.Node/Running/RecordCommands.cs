@@ -40,7 +40,15 @@ internal static class RecordCommands
     public static bool Has(Job job) =>
         !job.IsTransaction
         && Job.CommandOf(job.Commands[0])
-            is { Users: CommandUsers.Nodes, Name: NodeCommands.Read or NodeCommands.Values or NodeCommands.Write or NodeCommands.Sync or NodeCommands.Flush or NodeCommands.Barrier };
+            is {
+                Users: CommandUsers.Nodes,
+                Name: NodeCommands.Read
+                    or NodeCommands.Values
+                    or NodeCommands.Write
+                    or NodeCommands.Sync
+                    or NodeCommands.Flush
+                    or NodeCommands.Barrier
+            };
 
     /// <summary>Encodes a container as a word or a reply.</summary>
     public static byte[] BytesOf(Container container)

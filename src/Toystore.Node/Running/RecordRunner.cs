@@ -42,7 +42,10 @@ internal sealed class RecordRunner(
 
     private Reply? Read(WordList request)
     {
-        if (!request.TryKey(1, out var key) || (request.Count > 3 ? RecordCommands.ContainerOf(request[3].ToArray()) : Container.Empty) is not { } seen)
+        if (
+            !request.TryKey(1, out var key)
+            || (request.Count > 3 ? RecordCommands.ContainerOf(request[3].ToArray()) : Container.Empty) is not { } seen
+        )
         {
             return Malformed;
         }
@@ -114,7 +117,13 @@ internal sealed class RecordRunner(
             return null;
         }
 
-        if (behind.MayRefuse && records.Select(record => behind.RefusalIn(Slot.Of(record.Key), needsRoom: false)).FirstOrDefault(static each => each is not null) is { } refusal)
+        if (
+            behind.MayRefuse
+            && records
+                .Select(record => behind.RefusalIn(Slot.Of(record.Key), needsRoom: false))
+                .FirstOrDefault(static each => each is not null)
+                is { } refusal
+        )
         {
             return refusal;
         }

@@ -81,7 +81,7 @@ internal sealed class WriteBehind
     public Reply? RefusalIn(Slot slot, bool needsRoom)
     {
         var now = _cluster.Now;
-        if (needsRoom && LacksOwners(now, slot, static stream => !stream.IsFull) )
+        if (needsRoom && LacksOwners(now, slot, static stream => !stream.IsFull))
         {
             return Errors.Of(ErrorCause.DiskFull, "The disks of the key's owners are full; nothing was done. Delete keys, or add space.");
         }

@@ -57,10 +57,7 @@ internal sealed class PagesTrue(IClusterUnderTest cluster, CommandHistory comman
             {
                 _excused.Add(item);
             }
-            else if (
-                expectations.MustKnow(item, read)
-                && !expectations.MayLackReplacement(item, read)
-            )
+            else if (expectations.MustKnow(item, read) && !expectations.MayLackReplacement(item, read))
             {
                 Report(FailureKind.Session, $"{read} lacks {item.Name} after {item.Adder}. {expectations.Whereabouts(item)}");
             }

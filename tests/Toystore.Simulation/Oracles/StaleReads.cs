@@ -16,7 +16,8 @@ internal sealed class StaleReads(IClusterUnderTest cluster) : IOracle
     /// other client meanwhile. Where it is neither known nor allowed, the other oracles hold it to all that a quorum promises.
     /// </summary>
     public static bool MayAnswer(IClusterUnderTest cluster, bool isFound, Group group = default) =>
-        cluster is { AllowsStaleReads: true, HasSlowNodes: false } && (isFound || cluster.WritesBehind || (cluster.Regions is not null && !group.IsLocal));
+        cluster is { AllowsStaleReads: true, HasSlowNodes: false }
+        && (isFound || cluster.WritesBehind || (cluster.Regions is not null && !group.IsLocal));
 
     public void Ended(Operation operation)
     {

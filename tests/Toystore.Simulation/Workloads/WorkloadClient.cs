@@ -218,7 +218,11 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
     private WriteOp BeginPlainWrite(int node, Key key)
     {
         var name = workload.NewName().Name;
-        var options = new WriteOptions { Timeout = Plan.WaitTimeout * RedisTimeouts, Policy = Replaces(key) ? ConflictPolicy.LastWriteWins : null };
+        var options = new WriteOptions
+        {
+            Timeout = Plan.WaitTimeout * RedisTimeouts,
+            Policy = Replaces(key) ? ConflictPolicy.LastWriteWins : null,
+        };
         var expiry = PickExpiry(node) is { } end
             ? DateTimeOffset.FromUnixTimeMilliseconds(end.ToUnixTimeMilliseconds())
             : default(DateTimeOffset?);

@@ -57,8 +57,7 @@ public sealed class WaysTests
         });
 
     [Fact]
-    public void Both_sides_of_a_partition_add_to_a_set_and_only_the_side_with_the_log_pops() =>
-        LogWorld.Run(LogWorld.Five, async cluster =>
+    public void Both_sides_of_a_partition_add_to_a_set_and_only_the_side_with_the_log_pops() => LogWorld.Run(LogWorld.Five, async cluster =>
         {
             var cart = cluster.KeyWhere(static owners => owners.Contains(0) && owners.Contains(3));
             await cluster.CallAsync(0, $"sadd {cart} before");

@@ -144,8 +144,7 @@ public sealed class TakeoverTests
         });
 
     [Fact]
-    public void A_node_that_is_no_voter_follows_a_takeover() =>
-        LogWorld.Run(LogWorld.Three with { Members = 4 }, async cluster =>
+    public void A_node_that_is_no_voter_follows_a_takeover() => LogWorld.Run(LogWorld.Three with { Members = 4 }, async cluster =>
         {
             Assert.DoesNotContain(cluster.Nodes[3].Id, cluster.Nodes[3].Engine.Snapshot.Electorate!.Voters.Members);
             Assert.Equal("1", await cluster.AskAsync(3, "incr n"));

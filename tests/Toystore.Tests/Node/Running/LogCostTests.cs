@@ -32,7 +32,9 @@ public sealed class LogCostTests
         {
             var client = cluster.SessionAt(1);
             await client.CallAsync("incr n");
-            var cost = await CostAsync(cluster, () => Task.WhenAll(Enumerable.Range(0, 100).Select(key => client.CallAsync($"incr n{key}"))));
+            var cost = await CostAsync(cluster, () =>
+                Task.WhenAll(Enumerable.Range(0, 100).Select(key => client.CallAsync($"incr n{key}")))
+            );
             Assert.Equal((2 * MessagesOfTurn, 6), cost);
         });
 
@@ -55,10 +57,10 @@ public sealed class LogCostTests
     // With the simulated network and disks of all three nodes. The limits are 10% above the highest measurement.
     [Theory]
     [Slow]
-    [InlineData("get k", 1)]
-    [InlineData("incr counter", 1)]
-    [InlineData("hset hash absexp 1 sldexp 2 data 3", 1)]
-    [InlineData("eval return(redis.call('incr',KEYS[1])) 1 counter", 1)]
+    [InlineData("get k", 18_500)]
+    [InlineData("incr counter", 27_000)]
+    [InlineData("hset hash absexp 1 sldexp 2 data 3", 27_500)]
+    [InlineData("eval return(redis.call('incr',KEYS[1])) 1 counter", 27_000)]
     public void An_operation_with_a_turn_of_its_own_stays_within_its_budget_of_allocations(string request, int bytesMax) =>
         LogWorld.Run(async cluster =>
         {

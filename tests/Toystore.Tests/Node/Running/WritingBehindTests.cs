@@ -11,7 +11,7 @@ namespace Toystore.Tests.Node.Running;
 /// <summary>How the log's effects reach the copies, and come back from them.</summary>
 public sealed class WritingBehindTests
 {
-    private static readonly string Large = new('x', 2000); // such an element has a record of its own
+    private static readonly string Large = new('x', 20_000); // such an element has a record of its own
 
     [Fact]
     public void The_writes_of_an_interval_are_one_record_at_each_owner() =>
@@ -99,8 +99,7 @@ public sealed class WritingBehindTests
         });
 
     [Fact]
-    public void Records_that_too_few_owners_have_outlive_cuts_and_the_leader() =>
-        LogWorld.Run(LogWorld.Five, async cluster =>
+    public void Records_that_too_few_owners_have_outlive_cuts_and_the_leader() => LogWorld.Run(LogWorld.Five, async cluster =>
         {
             var key = cluster.KeyWhere(static owners => !owners.Contains(0) && !owners.Contains(1));
             await cluster.AskAsync(0, $"set {key} old");

@@ -15,8 +15,7 @@ internal static class LogWorld
     public static readonly ClusterShape Five = Three with { Members = 5 };
 
     /// <summary>Runs a scenario once the log has a leader.</summary>
-    public static void Run(ClusterShape shape, Func<TestCluster, Task> scenario) =>
-        TestCluster.Run(shape, async cluster =>
+    public static void Run(ClusterShape shape, Func<TestCluster, Task> scenario) => TestCluster.Run(shape, async cluster =>
         {
             await cluster.PassAsync(3000);
             Assert.Equal(0, cluster.Leader());
@@ -28,7 +27,8 @@ internal static class LogWorld
     public static void Run(Func<TestCluster, Task> scenario) => Run(Three, scenario);
 
     /// <summary>Returns the running node that leads the log; -1 if none does.</summary>
-    public static int Leader(this TestCluster cluster) => cluster.Nodes.FindIndex(static node => node is { IsUp: true, Engine.Log.Tenure: not null });
+    public static int Leader(this TestCluster cluster) =>
+        cluster.Nodes.FindIndex(static node => node is { IsUp: true, Engine.Log.Tenure: not null });
 
     /// <summary>Returns a node's copy of a key.</summary>
     public static async Task<Container> CopyAsync(this TestCluster cluster, int node, Key key)
