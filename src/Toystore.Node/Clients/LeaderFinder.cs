@@ -1,12 +1,8 @@
 using Toystore.Core;
 using Toystore.Node.Cluster;
 using Toystore.Node.Logs;
-using Toystore.Node.Requests;
-using Toystore.Node.Rounds;
-using Toystore.Node.Routing;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;
-using Toystore.Node.Watching;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Clients;

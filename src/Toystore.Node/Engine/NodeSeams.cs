@@ -4,7 +4,6 @@ using Microsoft.Extensions.Logging;
 using Toystore.Commands;
 using Toystore.Core.Agreement;
 using Toystore.Core.Logs;
-using Toystore.Core.Placement;
 using Toystore.Node.Access;
 using Toystore.Node.Changes;
 using Toystore.Node.Cluster;

@@ -10,8 +10,6 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
-using Toystore.Node.Rounds;
 using Toystore.Node.Runtime;
 using Toystore.Node.Sockets;
 using Toystore.Tasks;

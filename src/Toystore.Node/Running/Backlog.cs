@@ -3,7 +3,6 @@ using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Core.Placement;
-using Toystore.Core.Versions;
 using Toystore.Node.Copies;
 
 namespace Toystore.Node.Running;

@@ -2,15 +2,12 @@ using System.Buffers;
 using Toystore.Calls;
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Core.Agreement;
 using Toystore.Core.Bytes;
 using Toystore.Core.Logs;
 using Toystore.Node.Jobs;
 using Toystore.Node.Logs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
-using Toystore.Node.Rounds;
-using Toystore.Node.Voting;
 
 namespace Toystore.Node.Running;
 

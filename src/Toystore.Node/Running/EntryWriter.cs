@@ -3,7 +3,6 @@ using Toystore.Calls;
 using Toystore.Core.Bytes;
 using Toystore.Core.Logs;
 using Toystore.Core.Placement;
-using Toystore.Node.Jobs;
 using Toystore.Node.Logs;
 
 namespace Toystore.Node.Running;

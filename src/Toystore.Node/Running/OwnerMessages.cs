@@ -7,7 +7,6 @@ using Toystore.Core.Bytes;
 using Toystore.Core.Logs;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
-using Toystore.Node.Copies;
 
 namespace Toystore.Node.Running;
 

@@ -1,4 +1,3 @@
-using Toystore.Commands;
 using Toystore.Core;
 
 namespace Toystore.Node.Running;

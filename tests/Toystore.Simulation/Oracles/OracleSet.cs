@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using Toystore.Core;
 using Toystore.Core.Logs;
 using Toystore.Core.Placement;
-using Toystore.Node.Running;
 using Toystore.Simulation.Histories;
 using Toystore.Storage;
 

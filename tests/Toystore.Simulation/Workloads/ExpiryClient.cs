@@ -4,7 +4,6 @@ using Toystore.Core;
 using Toystore.Node.Watching;
 using Toystore.Simulation.Ballots;
 using Toystore.Simulation.Chances;
-using Toystore.Simulation.Redis;
 using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Workloads;

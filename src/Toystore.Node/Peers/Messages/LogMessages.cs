@@ -3,7 +3,7 @@ namespace Toystore.Node.Peers.Messages;
 /// <content>The requests of a cluster that has a log.</content>
 internal abstract partial record PeerRequest
 {
-    /// <summary>Brings a <see cref="LogMessage"/> to a voter. Answered by <see cref="PeerReply.Here"/> at once.</summary>
+    /// <summary>Brings a <see cref="Core.Logs.LogMessage"/> to a voter. Answered by <see cref="PeerReply.Here"/> at once.</summary>
     public sealed record ToVoter(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         /// <summary>True if the caller may get that answer from its own link, once the request is queued. Not sent.</summary>

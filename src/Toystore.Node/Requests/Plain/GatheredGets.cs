@@ -1,5 +1,4 @@
 using System.Buffers;
-using Toystore.Calls;
 using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Core.Versions;
