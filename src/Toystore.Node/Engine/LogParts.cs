@@ -164,9 +164,10 @@ internal sealed class LogParts
         entries.BeginTerm(cluster.Now.Electorate!.UnbrokenSince);
 
         var collections = new CollectionCache(seams.CollectionCacheBytes, heap: null, _reloads, time);
-        var keys = new HotKeys(backlog, entries, behind, collections, cluster, seams.CollectionCacheBytes, time);
+        var names = new KnownNames();
+        var keys = new HotKeys(backlog, entries, behind, names, collections, cluster, seams.CollectionCacheBytes, time);
         var stamp = new Stamp(random);
-        var loader = new KeyLoader(Log, keys, collections, _owners, stamp, _copies.Mint, cluster);
+        var loader = new KeyLoader(Log, keys, names, new NameLoader(Log, names, keys, _owners, cluster), collections, _owners, stamp, _copies.Mint, cluster);
         var planner = new EffectPlanner(term, _copies.Mint, collections, _copies.Floors, cluster, seams.Packing, random);
         var announcer = new Announcer(_waiters, _leader.Streams, _leader.Publisher);
         var workspace = new Workspace(NewKeyspace(), keys, loader, planner, entries, announcer);

@@ -184,9 +184,9 @@ internal sealed class ReplicatedLog(
         {
             while (true)
             {
-                keepAlive.BeginTurn();
+                var began = time.GetTimestamp();
                 var due = TakeTurn(voter);
-                SkipPause(keepAlive.EndTurn());
+                SkipPause(time.GetElapsedTime(began));
                 SetAlarm(alarm, voter, due);
                 await Wakeup.WaitAsync();
                 await SocketLoop.EndOfIteration; // so that all that has arrived shares one entry

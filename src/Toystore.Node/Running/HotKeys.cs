@@ -16,6 +16,7 @@ internal sealed class HotKeys(
     Backlog backlog,
     EntryWriter entries,
     WriteBehind behind,
+    KnownNames names,
     CollectionCache collections,
     CurrentCluster cluster,
     long bytesMax,
@@ -181,6 +182,11 @@ internal sealed class HotKeys(
     {
         _keys.Remove(hot.Key);
         _bytes -= hot.Bytes;
+        if (hot.Number > 0)
+        {
+            names.Add(hot);
+        }
+
         _needed[hot.Slot] = Math.Max(_needed[hot.Slot], hot.Number);
     }
 }

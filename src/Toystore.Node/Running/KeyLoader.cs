@@ -15,6 +15,8 @@ namespace Toystore.Node.Running;
 internal sealed class KeyLoader(
     ReplicatedLog log,
     HotKeys keys,
+    KnownNames names,
+    NameLoader nameLoader,
     CollectionCache collections,
     OwnerCalls owners,
     Stamp stamp,
@@ -50,9 +52,9 @@ internal sealed class KeyLoader(
             return false;
         }
 
-        if (!hot.HasRecord && owners.PeekOwn(hot.Slot, hot.Key, keys.NeededIn(hot.Slot)) is { } own)
+        if (!hot.HasRecord && (names.IsAbsent(hot) ? Container.Empty : owners.PeekOwn(hot.Slot, hot.Key, keys.NeededIn(hot.Slot))) is { } known)
         {
-            keys.TakeLoaded(hot, own);
+            keys.TakeLoaded(hot, known);
         }
 
         if (!hot.HasRecord)
@@ -64,6 +66,9 @@ internal sealed class KeyLoader(
 
         return hot.HasRecord;
     }
+
+    /// <summary>Prepares the loads of a turn.</summary>
+    public void BeginTurn() => nameLoader.Work();
 
     /// <summary>Sends the loads of this turn, and lets the next operations try again the keys that have failed.</summary>
     public void EndTurn()
@@ -98,6 +103,11 @@ internal sealed class KeyLoader(
             else if (asked == stamp.Value || !OutsideVersions.AreIn(copy))
             {
                 keys.TakeLoaded(hot, copy);
+            }
+
+            if (copy is { Siblings.IsEmpty: true })
+            {
+                nameLoader.NoteAbsent(hot.Slot);
             }
         }
     }

@@ -48,6 +48,7 @@ internal sealed class Owner(
                 OwnerRequest.Store records => await StoreAsync(records),
                 OwnerRequest.Report(var epoch) => await ReportAsync(epoch),
                 OwnerRequest.Read(var records) => await ReadAsync(records),
+                OwnerRequest.ReadNames(var slots) => await ReadNamesAsync(slots),
                 OwnerRequest.ReadElements(var collection, var from) => await ReadElementsAsync(collection, from),
                 _ => throw new InvalidOperationException($"unknown request {request}"),
             };
@@ -235,6 +236,38 @@ internal sealed class Owner(
         }
 
         return losses == positions.Losses ? new OwnerAnswer.Copies(copies) : OwnerAnswer.Unable.Instance;
+    }
+
+    private async ValueTask<OwnerAnswer> ReadNamesAsync(IReadOnlyList<WantedSlot> slots)
+    {
+        var losses = positions.Losses;
+        var lists = new List<uint[]?>(slots.Count);
+        foreach (var (slot, needed) in slots)
+        {
+            var hashes = IsAt(slot, needed) ? await HashesInAsync(slot) : null;
+            lists.Add(IsAt(slot, needed) ? hashes : null);
+        }
+
+        return losses == positions.Losses ? new OwnerAnswer.Names(lists) : OwnerAnswer.Unable.Instance;
+    }
+
+    private async ValueTask<uint[]> HashesInAsync(Slot slot)
+    {
+        var place = new StorePlace(StoreArea.Data, slot);
+        var hashes = new List<uint>();
+        RecordVisitor add = (in _, key, _) => hashes.Add(KnownNames.HashOf(key));
+        for (Key? after = null; hashes.Count < KnownNames.RecordsMax; )
+        {
+            var left = KnownNames.RecordsMax - hashes.Count;
+            if (await store.ShowAsync(place, after, place, left, AnswerBytesMax, add, CancellationToken.None) is not { } reached)
+            {
+                break;
+            }
+
+            after = reached.Key;
+        }
+
+        return [.. hashes];
     }
 
     private async ValueTask<OwnerAnswer> ReadElementsAsync(WantedRecord collection, ReadOnlyMemory<byte> from)

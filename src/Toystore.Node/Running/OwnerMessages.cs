@@ -7,11 +7,16 @@ using Toystore.Core.Bytes;
 using Toystore.Core.Logs;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node.Copies;
+using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Running;
 
 /// <summary>A record to load, and the position that an owner needs to answer for it.</summary>
 internal readonly record struct WantedRecord(Key Key, long Needed);
+
+/// <summary>A slot whose keys are to be listed, and the position that an owner needs for that.</summary>
+internal readonly record struct WantedSlot(Slot Slot, long Needed);
 
 /// <summary>A request of the log's leader to an owner.</summary>
 internal abstract record OwnerRequest
@@ -23,6 +28,7 @@ internal abstract record OwnerRequest
         Store,
         Report,
         Read,
+        ReadNames,
         ReadElements,
     }
 
@@ -38,6 +44,7 @@ internal abstract record OwnerRequest
             },
             Kind.Report => new Report(from.Epoch()),
             Kind.Read => new Read(from.Items(from.Count(bytesEach: 4), ReadWanted)),
+            Kind.ReadNames => new ReadNames(from.Items(from.Count(bytesEach: 3), static (ref each) => new WantedSlot(each.Slot(), each.Long()))),
             _ => new ReadElements(ReadWanted(ref from), from.Counted()),
         };
         return from.IsWhole ? request : null;
@@ -75,6 +82,16 @@ internal abstract record OwnerRequest
                 }
 
                 break;
+            case ReadNames names:
+                to.U8((byte)Kind.ReadNames);
+                to.Count(names.Slots.Count);
+                foreach (var (slot, needed) in names.Slots)
+                {
+                    to.U16(slot.Index);
+                    to.Long(needed);
+                }
+
+                break;
             case ReadElements elements:
                 to.U8((byte)Kind.ReadElements);
                 Write(to, elements.Collection);
@@ -106,6 +123,9 @@ internal abstract record OwnerRequest
     /// <summary>Asks for records.</summary>
     public sealed record Read(IReadOnlyList<WantedRecord> Records) : OwnerRequest;
 
+    /// <summary>Asks for the hashes of the keys in some slots.</summary>
+    public sealed record ReadNames(IReadOnlyList<WantedSlot> Slots) : OwnerRequest;
+
     /// <summary>Asks for the element records of a collection, from a key on.</summary>
     public sealed record ReadElements(WantedRecord Collection, ReadOnlyMemory<byte> From) : OwnerRequest;
 }
@@ -120,6 +140,7 @@ internal abstract record OwnerAnswer
         Stored,
         Reported,
         Copies,
+        Names,
         Elements,
         Unable,
     }
@@ -134,6 +155,7 @@ internal abstract record OwnerAnswer
             Kind.Reported => new Reported(SlotNumbers.Read(ref from)),
             Kind.Copies => new Copies(from.Items(from.Count(bytesEach: 1), static (ref each) => each.Bool() ? each.Container() : null)),
             Kind.Elements => new Elements(from.Items(from.Count(bytesEach: 4), RecordPart.ReadRecord), from.Counted()),
+            Kind.Names => new Names(from.Items(from.Count(bytesEach: 1), static (ref each) => each.Bool() ? ReadHashes(ref each) : null)),
             _ => Unable.Instance,
         };
         return from.IsWhole ? answer : null;
@@ -179,12 +201,36 @@ internal abstract record OwnerAnswer
 
                 to.Counted(elements.Next.Span);
                 break;
+            case Names names:
+                to.U8((byte)Kind.Names);
+                to.Count(names.Each.Count);
+                foreach (var hashes in names.Each)
+                {
+                    WriteHashes(to, hashes);
+                }
+
+                break;
             default:
                 to.U8((byte)Kind.Unable);
                 break;
         }
 
         return bytes.WrittenMemory;
+    }
+
+    private static uint[] ReadHashes(ref ByteReader from) => from.Items(from.Count(sizeof(uint)), static (ref each) => each.U32());
+
+    private static void WriteHashes(ByteWriter to, uint[]? hashes)
+    {
+        to.Bool(hashes is not null);
+        if (hashes is not null)
+        {
+            to.Count(hashes.Length);
+            foreach (var hash in hashes)
+            {
+                to.U32(hash);
+            }
+        }
     }
 
     /// <summary>The outcome of storing records.</summary>
@@ -201,6 +247,9 @@ internal abstract record OwnerAnswer
 
     /// <summary>Element records, and the key from which to go on; empty at the end.</summary>
     public sealed record Elements(IReadOnlyList<(Key Key, Container Container)> Records, ReadOnlyMemory<byte> Next) : OwnerAnswer;
+
+    /// <summary>The hashes of each slot's records, up to <see cref="KnownNames.RecordsMax"/>; null where the owner cannot answer.</summary>
+    public sealed record Names(IReadOnlyList<uint[]?> Each) : OwnerAnswer;
 
     /// <summary>The owner is behind, has lost something, or cannot use its disk.</summary>
     public sealed record Unable : OwnerAnswer

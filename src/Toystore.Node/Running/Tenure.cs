@@ -42,6 +42,7 @@ internal sealed class Tenure(
         entries.RunConfirmed();
         behind.Stream();
         keys.Timestamp = clock.GetTimestamp();
+        loader.BeginTurn();
         workspace.Begin(clock.GetUtcNow());
         var due = clock.State == ClockState.Checking ? null : runner.Work();
         loader.EndTurn();

@@ -12,6 +12,9 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
     /// <summary>The variable that makes a node see the processors of a large server.</summary>
     public static readonly KeyValuePair<string, string> ManyProcessors = new("DOTNET_PROCESSOR_COUNT", "24");
 
+    private static readonly KeyValuePair<string, string> WithLog = new("TOYSTORE_TEST_LOG", "1");
+    private static readonly KeyValuePair<string, string>[] None = [];
+
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly List<RunningProcess> _runs = [];
 
@@ -36,6 +39,9 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
 
     /// <inheritdoc cref="ClusterShape.HasManyProcessors"/>
     public bool HasManyProcessors { get; init; }
+
+    /// <inheritdoc cref="ClusterShape.HasLog"/>
+    public bool FoundsWithLog { get; init; }
 
     public Uri Http => new("http://" + HttpAddress);
 
@@ -87,7 +93,7 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
                 ServeWords(["--data", DataDirectory, .. Flags]),
                 Token,
                 Program,
-                HasManyProcessors ? [ManyProcessors] : []
+                [.. HasManyProcessors ? [ManyProcessors] : None, .. FoundsWithLog ? [WithLog] : None]
             )
         );
 

@@ -4,14 +4,16 @@ using Toystore.EndToEnd.Workloads;
 
 namespace Toystore.EndToEnd.Rounds;
 
-/// <summary>Atomic operations in and across slots, while real nodes fail. The hub, n1, fails most.</summary>
+/// <summary>Atomic operations in and across slots, while real nodes fail. The hub or the log's first leader, n1, fails most.</summary>
 [ManyProcessors]
 public sealed class AtomicTests : LocalClusterTests
 {
-    [Fact]
-    public async Task Increments_and_transfers_stay_atomic_when_nodes_die_hang_lose_their_disk_join_and_leave()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Increments_and_transfers_stay_atomic_when_nodes_die_hang_lose_their_disk_join_and_leave(bool hasLog)
     {
-        var cluster = await StartClusterAsync(new ClusterShape(4));
+        var cluster = await StartClusterAsync(new ClusterShape(4) { HasLog = hasLog });
         using var bank = new BankLoad(token: null, Cancel);
         foreach (var node in cluster.Nodes.Concat(cluster.Nodes))
         {

@@ -78,10 +78,7 @@ internal sealed class CommandOp(int client, int node, Key key, CommandKind kind,
     /// <summary>The world's time after which nothing of it gets a dot any more; set when it ends.</summary>
     public TimeSpan OverAt { get; set; } = TimeSpan.MaxValue;
 
-    /// <summary>
-    /// The highest reading that a dot of it can have, if it may be stored much later: by a slow disk after an unknown outcome, or by
-    /// writing behind.
-    /// </summary>
+    /// <summary>The highest reading that a dot of it can have, if its outcome is unknown: a slow disk may store that much later.</summary>
     public UnixTime? DotsUntil { get; set; }
 
     /// <summary>The number of owners and stand-ins that had to store it.</summary>

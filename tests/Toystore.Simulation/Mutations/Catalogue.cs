@@ -45,6 +45,7 @@ internal static class Catalogue
             RegionRemovalMutations.All,
             RegionFallbackMutations.All,
             RegionRefillMutations.All,
+            LogMutations.All,
         }
             .SelectMany(all => all)
             .Select(FoundLate.Aim),

@@ -56,9 +56,23 @@ internal sealed record NamedTheme(string Name, ulong First, ulong Rest, ulong Tw
     /// <summary>The number of seeds up to the end of the half million. Later seeds run other paths or workloads.</summary>
     public ulong Count => Shape.FirstBatched - First % Shape.FirstBatched;
 
+    /// <summary>The themes that also run on a log, each with <c>log-</c> before its name. The others are about what it lacks.</summary>
+    public static IReadOnlyList<NamedTheme> OnLog { get; } =
+    [
+        .. All.Where(static theme => theme.Name is not ("unbatched" or "upgrades" or "backups" or "watches"))
+            .Select(static theme => new NamedTheme(
+                $"log-{theme.Name}",
+                Shape.FirstWithLog + theme.First,
+                Rest: 2,
+                Twice: theme.Name is "faults" or "bank" or "order-all" ? 1u : 0,
+                Basic: theme.Name is "faults" or "collections" or "bank" or "order-all" ? 1u : 0,
+                theme.Summary
+            )),
+    ];
+
     /// <summary>Finds a theme, or throws a <see cref="UsageException"/> that lists the names.</summary>
     public static NamedTheme Of(string name) =>
-        All.FirstOrDefault(theme => theme.Name == name)
+        All.Concat(OnLog).FirstOrDefault(theme => theme.Name == name)
         ?? throw new UsageException(
             $"There is no theme '{name}'. The themes are {string.Join(", ", All.Select(static theme => theme.Name))}. --themes describes them."
         );

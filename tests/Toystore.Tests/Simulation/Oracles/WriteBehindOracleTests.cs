@@ -60,15 +60,6 @@ public sealed class WriteBehindOracleTests
     }
 
     [Fact]
-    public void A_read_may_lack_a_stored_member_whose_removal_no_copy_has_yet()
-    {
-        Add().Versions.Add(VersionMintedAt(_script.Clock));
-        Run(new CommandOp(1, 0, Set, CommandKind.Remove, "srem") { Field = "member" }, Reply.One);
-        Run(new CommandOp(1, 0, Set, CommandKind.Read, "smembers"), Reply.Array.Empty);
-        _script.AssertFine();
-    }
-
-    [Fact]
     public void A_read_must_not_show_a_member_whose_removal_no_copy_has_yet()
     {
         Add();
@@ -77,30 +68,16 @@ public sealed class WriteBehindOracleTests
         _script.AssertFound(FailureKind.Resurrection, nameof(PagesTrue));
     }
 
-    [Theory]
-    [InlineData(0, true)]
-    [InlineData(1, false)]
-    public void A_version_that_is_stored_later_belongs_to_a_command_only_if_it_got_its_dot_before_the_reply(int secondsLater, bool isOwn) =>
-        Assert.Equal(isOwn, Add().Adder!.MayHaveWritten(VersionMintedAt(_script.Clock.AddSeconds(secondsLater))));
-
-    private Item Add()
+    private void Add()
     {
         var add = new CommandOp(1, 0, Set, CommandKind.Add, "sadd");
         add.Items.Add(new Item(Set, "member", "member"));
         Run(add, Reply.One);
-        return add.Items[0];
     }
 
     private void Run(CommandOp command, Reply reply)
     {
         _script.History.Commands.Begin(command);
         _script.History.Commands.End(command, reply);
-    }
-
-    private StoredVersion VersionMintedAt(DateTimeOffset time)
-    {
-        var dot = new Dot(new ActorId(new NodeId(2), 7), HybridTime.At(UnixTime.From(time)));
-        var element = new Sibling(dot, default, kind: ValueKind.Element);
-        return new StoredVersion(Set, element, HeldRecord.Nothing, _script.History.Tick(), TimeSpan.FromMinutes(1), [], IsHint: false);
     }
 }
