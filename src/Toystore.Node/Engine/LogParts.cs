@@ -167,7 +167,17 @@ internal sealed class LogParts
         var names = new KnownNames();
         var keys = new HotKeys(backlog, entries, behind, names, collections, cluster, seams.CollectionCacheBytes, time);
         var stamp = new Stamp(random);
-        var loader = new KeyLoader(Log, keys, names, new NameLoader(Log, names, keys, _owners, cluster), collections, _owners, stamp, _copies.Mint, cluster);
+        var loader = new KeyLoader(
+            Log,
+            keys,
+            names,
+            new NameLoader(Log, names, keys, _owners, cluster),
+            collections,
+            _owners,
+            stamp,
+            _copies.Mint,
+            cluster
+        );
         var planner = new EffectPlanner(term, _copies.Mint, collections, _copies.Floors, cluster, seams.Packing, random);
         var announcer = new Announcer(_waiters, _leader.Streams, _leader.Publisher);
         var workspace = new Workspace(NewKeyspace(), keys, loader, planner, entries, announcer);

@@ -52,7 +52,10 @@ internal sealed class KeyLoader(
             return false;
         }
 
-        if (!hot.HasRecord && (names.IsAbsent(hot) ? Container.Empty : owners.PeekOwn(hot.Slot, hot.Key, keys.NeededIn(hot.Slot))) is { } known)
+        if (
+            !hot.HasRecord
+            && (names.IsAbsent(hot) ? Container.Empty : owners.PeekOwn(hot.Slot, hot.Key, keys.NeededIn(hot.Slot))) is { } known
+        )
         {
             keys.TakeLoaded(hot, known);
         }

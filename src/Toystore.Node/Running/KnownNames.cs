@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Storage;
 

@@ -3,7 +3,6 @@ using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Logs;
 using Toystore.Node.Requests;
-using Toystore.Node.Runtime;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Running;

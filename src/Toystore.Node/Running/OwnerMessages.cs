@@ -7,7 +7,6 @@ using Toystore.Core.Bytes;
 using Toystore.Core.Logs;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
-using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Running;
@@ -44,7 +43,9 @@ internal abstract record OwnerRequest
             },
             Kind.Report => new Report(from.Epoch()),
             Kind.Read => new Read(from.Items(from.Count(bytesEach: 4), ReadWanted)),
-            Kind.ReadNames => new ReadNames(from.Items(from.Count(bytesEach: 3), static (ref each) => new WantedSlot(each.Slot(), each.Long()))),
+            Kind.ReadNames => new ReadNames(
+                from.Items(from.Count(bytesEach: 3), static (ref each) => new WantedSlot(each.Slot(), each.Long()))
+            ),
             _ => new ReadElements(ReadWanted(ref from), from.Counted()),
         };
         return from.IsWhole ? request : null;

@@ -15,31 +15,305 @@ internal static class LogMutations
 
     public static IReadOnlyList<Mutation> All { get; } =
     [
-        new("log-commits-with-one-disk", "An entry is committed once any one voter has synced it.", new Edit("src/Toystore.Core/Logs/LogVoter.Leading.cs", "synced.Sort();", "synced.Sort(); if (IsPlanted) { synced.Fill(synced[^1]); }")) { From = Bank },
-        new("log-read-is-not-confirmed", "A leader answers a read without asking whether it still leads.", new Edit("src/Toystore.Core/Logs/LogVoter.Leading.cs", "return confirmed >= _electorate.Voters.Needed;", "return IsPlanted || confirmed >= _electorate.Voters.Needed;")) { From = Order },
-        new("log-answers-before-commit", "A batch is answered before its entry is committed.", new Edit("src/Toystore.Node/Running/Runner.cs", "=> entries.WhenConfirmed(() => batch.Answer(log.Commit));", "{ if (IsPlanted) { batch.Answer(log.Commit); } else { entries.WhenConfirmed(() => batch.Answer(log.Commit)); } }")) { From = Bank },
-        new("log-ignores-receipts", "A new leader runs a batch again whose replies the log has.", new Edit("src/Toystore.Node/Running/Tenure.cs", "receipt.Logged.ForEach(batch.Restore);", "if (!IsPlanted) { receipt.Logged.ForEach(batch.Restore); }")) { From = Bank },
-        new("log-cuts-receipts", "A checkpoint leaves out the receipts.", new Edit("src/Toystore.Node/Running/EntryWriter.cs", "foreach (var receipt in receipts.All)", "foreach (var receipt in IsPlanted ? [] : receipts.All)")) { From = Bank },
-        new("log-passes-parked-operation", "A client's later operations run while an earlier one waits for its key.", new Edit("src/Toystore.Node/Running/Runner.cs", "_parkedClients.Contains(waiting)", "_parkedClients.Contains(waiting) && !IsPlanted")) { From = Order },
-        new("log-forgets-open-try", "A batch that may have run is merged, or refused as not done.", new Edit("src/Toystore.Node/Clients/Sender.cs", "return hasOpenTry ? RepliesOfOpen(jobs) : null;", "return hasOpenTry && !IsPlanted ? RepliesOfOpen(jobs) : null;")) { From = Bank },
-        new("log-streams-uncommitted", "The leader sends owners records that are not committed.", new Edit("src/Toystore.Node/Running/WriteBehind.cs", "stream.Work(now, _committed);", "stream.Work(now, IsPlanted ? _backlog.End : _committed);")) { From = Bank },
-        new("log-loads-at-any-position", "An owner answers a load whatever its position.", new Edit("src/Toystore.Node/Running/Owner.cs", "positions[slot] >= needed", "(IsPlanted || positions[slot] >= needed)")) { From = Bank },
-        new("log-forgets-needed-number", "A key that leaves memory does not raise the number that loads need.", new Edit("src/Toystore.Node/Running/HotKeys.cs", "_needed[hot.Slot] = Math.Max(_needed[hot.Slot], hot.Number);", "_needed[hot.Slot] = Math.Max(_needed[hot.Slot], IsPlanted ? 0 : hot.Number);")) { From = Bank },
-        new("log-cuts-unsealed-effects", "The log is cut beyond effects that are not sealed.", new Edit("src/Toystore.Node/Running/Cutter.cs", "behind.FirstUnsealed ?? long.MaxValue", "(IsPlanted ? null : behind.FirstUnsealed) ?? long.MaxValue")) { From = Bank },
-        new("log-cuts-unstored-records", "Records count as stored whatever the owners report.", new Edit("src/Toystore.Node/Running/Cutter.cs", "return OwnersNeeded.Of(now, part.Slot, isStrict: true).Missing(holders) == 0;", "return IsPlanted || OwnersNeeded.Of(now, part.Slot, isStrict: true).Missing(holders) == 0;")) { From = Bank },
-        new("log-forgets-numbers", "A new leader ignores the numbers in a checkpoint.", new Edit("src/Toystore.Node/Running/Replay.cs", "backlog.Numbers[slot] = numbers[slot];", "backlog.Numbers[slot] = IsPlanted ? backlog.Numbers[slot] : numbers[slot];")) { From = Bank },
-        new("log-drops-all-tombstones", "A record that was removed since the last seal is left out, even if the copies have it.", new Edit("src/Toystore.Node/Running/Backlog.cs", "if (isNewElement && container.IsTombstone)", "if ((isNewElement || IsPlanted) && container.IsTombstone)")) { From = Collections },
-        new("log-position-skips-gap", "An owner's position passes records that it has missed.", new Edit("src/Toystore.Node/Copies/Positions.cs", "if (number <= _positions[slot] + 1)", "if (IsPlanted || number <= _positions[slot] + 1)")) { From = Bank },
-        new("log-position-survives-loss", "An owner keeps its positions when it loses records.", new Edit("src/Toystore.Node/Copies/Positions.cs", "Volatile.Write(ref _positions[slot], 0);", "Volatile.Write(ref _positions[slot], IsPlanted ? _positions[slot] : 0);")) { From = DamagedBank },
-        new("log-gets-no-hints", "An owner does not tell the log of versions from outside it.", new Edit("src/Toystore.Node/Copies/OutsideVersions.cs", "if (!IsOutside(dot, floors[place.Slot]) ||", "if (IsPlanted || !IsOutside(dot, floors[place.Slot]) ||")) { From = Collections },
-        new("log-is-skipped-by-reads", "A quorum read does not ask the log.", new Edit("src/Toystore.Node/Clients/Ways.cs", "if (IsBelowOverlap(options.R,", "if ((IsPlanted && asksOwners) || IsBelowOverlap(options.R,")) { From = Faults },
-        new("log-is-skipped-by-writes", "A quorum write does not wait for the log.", new Edit("src/Toystore.Node/Clients/Ways.cs", "if (attempt.Outcome is not WriteOutcome.Done done ||", "if (attempt.Outcome is not WriteOutcome.Done done || IsPlanted ||")) { From = Faults },
-        new("log-is-outranked-by-clock", "A quorum write builds on copies that lack the log's last write.", new Edit("src/Toystore.Node/Clients/Ways.cs", "if (BuildsOnCopies(write) &&", "if (!IsPlanted && BuildsOnCopies(write) &&")) { From = Replace },
-        new("log-has-no-barrier", "Floors rise without waiting for the records of the log.", new Edit("src/Toystore.Node/Clients/LogCalls.cs", "if (NumbersIn(await RunAsync(RecordCommands.Named(NodeCommands.Barrier))) is not { } needed)", "if (IsPlanted) { return new SlotSet(); } if (NumbersIn(await RunAsync(RecordCommands.Named(NodeCommands.Barrier))) is not { } needed)")) { From = Faults },
-        new("log-hints-hold-no-floor", "Floors pass versions that the log lacks.", new Edit("src/Toystore.Node/Healing/RepairService.cs", "slots.UnionWith(Outside?.SlotsUpTo(_marks.Mark) ?? new SlotSet());", "slots.UnionWith((IsPlanted ? null : Outside)?.SlotsUpTo(_marks.Mark) ?? new SlotSet());")) { From = Partitions },
-        new("log-is-skipped-by-listings", "A listing does not have the log written behind first.", new Edit("src/Toystore.Node/Requests/Router.cs", ": Ways is null || isLocal ? null", ": Ways is null || isLocal || IsPlanted ? null")) { From = Faults },
-        new("log-lag-is-not-stale", "The side without the log answers reads as if its copies had every write.", new Edit("src/Toystore.Node/Copies/OutsideVersions.cs", "public bool IsWrittenHere(Container record) =>", "public bool IsWrittenHere(Container record) => IsPlanted ||")) { From = Partitions },
-        new("log-gets-skip-memory", "A batch of GETs reads the copy of a key that has later effects in memory.", new Edit("src/Toystore.Node/Running/GetRunner.cs", "if (hot is null && own.TryPeekValue", "if ((hot is null || IsPlanted) && own.TryPeekValue")) { From = Order },
-        new("log-forgets-names", "A key that leaves memory is not added to the names of its slot.", new Edit("src/Toystore.Node/Running/HotKeys.cs", "names.Add(hot);", "if (!IsPlanted) { names.Add(hot); }")) { From = Order },
+        new(
+            "log-commits-with-one-disk",
+            "An entry is committed once any one voter has synced it.",
+            new Edit(
+                "src/Toystore.Core/Logs/LogVoter.Leading.cs",
+                "synced.Sort();",
+                "synced.Sort(); if (IsPlanted) { synced.Fill(synced[^1]); }"
+            )
+        )
+        {
+            From = Bank,
+        },
+        new(
+            "log-read-is-not-confirmed",
+            "A leader answers a read without asking whether it still leads.",
+            new Edit(
+                "src/Toystore.Core/Logs/LogVoter.Leading.cs",
+                "return confirmed >= _electorate.Voters.Needed;",
+                "return IsPlanted || confirmed >= _electorate.Voters.Needed;"
+            )
+        )
+        {
+            From = Order,
+        },
+        new(
+            "log-answers-before-commit",
+            "A batch is answered before its entry is committed.",
+            new Edit(
+                "src/Toystore.Node/Running/Runner.cs",
+                "=> entries.WhenConfirmed(() => batch.Answer(log.Commit));",
+                "{ if (IsPlanted) { batch.Answer(log.Commit); } else { entries.WhenConfirmed(() => batch.Answer(log.Commit)); } }"
+            )
+        )
+        {
+            From = Bank,
+        },
+        new(
+            "log-ignores-receipts",
+            "A new leader runs a batch again whose replies the log has.",
+            new Edit(
+                "src/Toystore.Node/Running/Tenure.cs",
+                "receipt.Logged.ForEach(batch.Restore);",
+                "if (!IsPlanted) { receipt.Logged.ForEach(batch.Restore); }"
+            )
+        )
+        {
+            From = Bank,
+        },
+        new(
+            "log-cuts-receipts",
+            "A checkpoint leaves out the receipts.",
+            new Edit(
+                "src/Toystore.Node/Running/EntryWriter.cs",
+                "foreach (var receipt in receipts.All)",
+                "foreach (var receipt in IsPlanted ? [] : receipts.All)"
+            )
+        )
+        {
+            From = Bank,
+        },
+        new(
+            "log-passes-parked-operation",
+            "A client's later operations run while an earlier one waits for its key.",
+            new Edit(
+                "src/Toystore.Node/Running/Runner.cs",
+                "_parkedClients.Contains(waiting)",
+                "_parkedClients.Contains(waiting) && !IsPlanted"
+            )
+        )
+        {
+            From = Order,
+        },
+        new(
+            "log-forgets-open-try",
+            "A batch that may have run is merged, or refused as not done.",
+            new Edit(
+                "src/Toystore.Node/Clients/Sender.cs",
+                "return hasOpenTry ? RepliesOfOpen(jobs) : null;",
+                "return hasOpenTry && !IsPlanted ? RepliesOfOpen(jobs) : null;"
+            )
+        )
+        {
+            From = Bank,
+        },
+        new(
+            "log-streams-uncommitted",
+            "The leader sends owners records that are not committed.",
+            new Edit(
+                "src/Toystore.Node/Running/WriteBehind.cs",
+                "stream.Work(now, _committed);",
+                "stream.Work(now, IsPlanted ? _backlog.End : _committed);"
+            )
+        )
+        {
+            From = Bank,
+        },
+        new(
+            "log-loads-at-any-position",
+            "An owner answers a load whatever its position.",
+            new Edit("src/Toystore.Node/Running/Owner.cs", "positions[slot] >= needed", "(IsPlanted || positions[slot] >= needed)")
+        )
+        {
+            From = Bank,
+        },
+        new(
+            "log-forgets-needed-number",
+            "A key that leaves memory does not raise the number that loads need.",
+            new Edit(
+                "src/Toystore.Node/Running/HotKeys.cs",
+                "_needed[hot.Slot] = Math.Max(_needed[hot.Slot], hot.Number);",
+                "_needed[hot.Slot] = Math.Max(_needed[hot.Slot], IsPlanted ? 0 : hot.Number);"
+            )
+        )
+        {
+            From = Bank,
+        },
+        new(
+            "log-cuts-unsealed-effects",
+            "The log is cut beyond effects that are not sealed.",
+            new Edit(
+                "src/Toystore.Node/Running/Cutter.cs",
+                "behind.FirstUnsealed ?? long.MaxValue",
+                "(IsPlanted ? null : behind.FirstUnsealed) ?? long.MaxValue"
+            )
+        )
+        {
+            From = Bank,
+        },
+        new(
+            "log-cuts-unstored-records",
+            "Records count as stored whatever the owners report.",
+            new Edit(
+                "src/Toystore.Node/Running/Cutter.cs",
+                "return OwnersNeeded.Of(now, part.Slot, isStrict: true).Missing(holders) == 0;",
+                "return IsPlanted || OwnersNeeded.Of(now, part.Slot, isStrict: true).Missing(holders) == 0;"
+            )
+        )
+        {
+            From = Bank,
+        },
+        new(
+            "log-forgets-numbers",
+            "A new leader ignores the numbers in a checkpoint.",
+            new Edit(
+                "src/Toystore.Node/Running/Replay.cs",
+                "backlog.Numbers[slot] = numbers[slot];",
+                "backlog.Numbers[slot] = IsPlanted ? backlog.Numbers[slot] : numbers[slot];"
+            )
+        )
+        {
+            From = Bank,
+        },
+        new(
+            "log-drops-all-tombstones",
+            "A record that was removed since the last seal is left out, even if the copies have it.",
+            new Edit(
+                "src/Toystore.Node/Running/Backlog.cs",
+                "if (isNewElement && container.IsTombstone)",
+                "if ((isNewElement || IsPlanted) && container.IsTombstone)"
+            )
+        )
+        {
+            From = Collections,
+        },
+        new(
+            "log-position-skips-gap",
+            "An owner's position passes records that it has missed.",
+            new Edit(
+                "src/Toystore.Node/Copies/Positions.cs",
+                "if (number <= _positions[slot] + 1)",
+                "if (IsPlanted || number <= _positions[slot] + 1)"
+            )
+        )
+        {
+            From = Bank,
+        },
+        new(
+            "log-position-survives-loss",
+            "An owner keeps its positions when it loses records.",
+            new Edit(
+                "src/Toystore.Node/Copies/Positions.cs",
+                "Volatile.Write(ref _positions[slot], 0);",
+                "Volatile.Write(ref _positions[slot], IsPlanted ? _positions[slot] : 0);"
+            )
+        )
+        {
+            From = DamagedBank,
+        },
+        new(
+            "log-gets-no-hints",
+            "An owner does not tell the log of versions from outside it.",
+            new Edit(
+                "src/Toystore.Node/Copies/OutsideVersions.cs",
+                "if (!IsOutside(dot, floors[place.Slot]) ||",
+                "if (IsPlanted || !IsOutside(dot, floors[place.Slot]) ||"
+            )
+        )
+        {
+            From = Collections,
+        },
+        new(
+            "log-is-skipped-by-reads",
+            "A quorum read does not ask the log.",
+            new Edit(
+                "src/Toystore.Node/Clients/Ways.cs",
+                "if (IsBelowOverlap(options.R,",
+                "if ((IsPlanted && asksOwners) || IsBelowOverlap(options.R,"
+            )
+        )
+        {
+            From = Faults,
+        },
+        new(
+            "log-is-skipped-by-writes",
+            "A quorum write does not wait for the log.",
+            new Edit(
+                "src/Toystore.Node/Clients/Ways.cs",
+                "if (attempt.Outcome is not WriteOutcome.Done done ||",
+                "if (attempt.Outcome is not WriteOutcome.Done done || IsPlanted ||"
+            )
+        )
+        {
+            From = Faults,
+        },
+        new(
+            "log-is-outranked-by-clock",
+            "A quorum write builds on copies that lack the log's last write.",
+            new Edit("src/Toystore.Node/Clients/Ways.cs", "if (BuildsOnCopies(write) &&", "if (!IsPlanted && BuildsOnCopies(write) &&")
+        )
+        {
+            From = Replace,
+        },
+        new(
+            "log-has-no-barrier",
+            "Floors rise without waiting for the records of the log.",
+            new Edit(
+                "src/Toystore.Node/Clients/LogCalls.cs",
+                "if (NumbersIn(await RunAsync(RecordCommands.Named(NodeCommands.Barrier))) is not { } needed)",
+                "if (IsPlanted) { return new SlotSet(); } if (NumbersIn(await RunAsync(RecordCommands.Named(NodeCommands.Barrier))) is not { } needed)"
+            )
+        )
+        {
+            From = Faults,
+        },
+        new(
+            "log-hints-hold-no-floor",
+            "Floors pass versions that the log lacks.",
+            new Edit(
+                "src/Toystore.Node/Healing/RepairService.cs",
+                "slots.UnionWith(Outside?.SlotsUpTo(_marks.Mark) ?? new SlotSet());",
+                "slots.UnionWith((IsPlanted ? null : Outside)?.SlotsUpTo(_marks.Mark) ?? new SlotSet());"
+            )
+        )
+        {
+            From = Partitions,
+        },
+        new(
+            "log-is-skipped-by-listings",
+            "A listing does not have the log written behind first.",
+            new Edit(
+                "src/Toystore.Node/Requests/Router.cs",
+                ": Ways is null || isLocal ? null",
+                ": Ways is null || isLocal || IsPlanted ? null"
+            )
+        )
+        {
+            From = Faults,
+        },
+        new(
+            "log-lag-is-not-stale",
+            "The side without the log answers reads as if its copies had every write.",
+            new Edit(
+                "src/Toystore.Node/Copies/OutsideVersions.cs",
+                "public bool IsWrittenHere(Container record) =>",
+                "public bool IsWrittenHere(Container record) => IsPlanted ||"
+            )
+        )
+        {
+            From = Partitions,
+        },
+        new(
+            "log-gets-skip-memory",
+            "A batch of GETs reads the copy of a key that has later effects in memory.",
+            new Edit(
+                "src/Toystore.Node/Running/GetRunner.cs",
+                "if (hot is null && own.TryPeekValue",
+                "if ((hot is null || IsPlanted) && own.TryPeekValue"
+            )
+        )
+        {
+            From = Order,
+        },
+        new(
+            "log-forgets-names",
+            "A key that leaves memory is not added to the names of its slot.",
+            new Edit("src/Toystore.Node/Running/HotKeys.cs", "names.Add(hot);", "if (!IsPlanted) { names.Add(hot); }")
+        )
+        {
+            From = Order,
+        },
     ];
 }

@@ -10,7 +10,9 @@ internal static class CheckedSeeds
     public static IEnumerable<CampaignOptions> Of(string form) =>
         form switch
         {
-            "basic" => Themes.Where(static theme => theme.Basic > 0).Select(static theme => Campaign(theme.First + theme.Rest, theme.Basic)),
+            "basic" => Themes
+                .Where(static theme => theme.Basic > 0)
+                .Select(static theme => Campaign(theme.First + theme.Rest, theme.Basic)),
             "rest" => Themes.Select(static theme => Campaign(theme.First, theme.Rest) with { Twice = theme.Twice }),
             "quick" => [Campaign(1, 4), Campaign(11_000_000, 2), Campaign(15_000_000, 2)],
             _ => throw new UsageException($"--check takes basic, rest or quick; '{form}' is none of them."),

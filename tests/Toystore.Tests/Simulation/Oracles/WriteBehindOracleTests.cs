@@ -1,6 +1,5 @@
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Core.Versions;
 using Toystore.Node.Collections;
 using Toystore.Simulation.Histories;
 using Toystore.Simulation.Oracles;
