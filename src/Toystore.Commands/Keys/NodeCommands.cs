@@ -53,7 +53,9 @@ internal static class NodeCommands
     /// <summary><c>toy.values KEYS</c> returns the small strings of several keys, for the <c>GET</c>s of a batch.</summary>
     public const string Values = "toy.values";
 
-    /// <summary><c>toy.write KEY WRITE</c> runs a write or an update of HTTP or .NET, with its condition, and returns its outcome.</summary>
+    /// <summary>
+    /// <c>toy.write KEY WRITE</c> runs a write or an update of HTTP or .NET, with its condition, and returns its outcome.
+    /// </summary>
     public const string Write = "toy.write";
 
     /// <summary><c>toy.sync STAMP RECORDS</c> gives the log containers with versions from outside it.</summary>
@@ -62,7 +64,9 @@ internal static class NodeCommands
     /// <summary><c>toy.flush</c> returns once W owners have all that the log has.</summary>
     public const string Flush = "toy.flush";
 
-    /// <summary><c>toy.barrier</c> changes the log's stamp, and returns the position that each slot needs to have all that the log has.</summary>
+    /// <summary>
+    /// <c>toy.barrier</c> changes the log's stamp, and returns the position that each slot needs to have all that the log has.
+    /// </summary>
     public const string Barrier = "toy.barrier";
 
     /// <summary>The length of the longest name of a channel or a pattern, in bytes. Matching takes time that grows with both.</summary>

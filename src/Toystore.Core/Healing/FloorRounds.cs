@@ -166,7 +166,11 @@ internal sealed class FloorRounds
         {
             // A stand-in may deliver a version after its owner has reported, and before it reports itself. Then only the next round shows
             // that the log lacks it.
-            ticket = before.LowestMark < ticket ? before.LowestMark : ticket;
+            if (before.LowestMark < ticket)
+            {
+                ticket = before.LowestMark;
+            }
+
             unheard.UnionWith(before.Held);
             unheard.UnionWith(round.BehindLog);
         }

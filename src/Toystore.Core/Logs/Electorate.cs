@@ -27,7 +27,9 @@ internal sealed record Electorate(ulong Generation, VoterGroup Voters, int Copie
     /// <summary>The earlier generations that may still have the only copies of committed entries.</summary>
     public ImmutableArray<VoterGroup> Former { get; init; } = [];
 
-    /// <summary>The last generation that began without a quorum of the one before, and so may lack its committed entries; 0 if none did.</summary>
+    /// <summary>
+    /// The last generation that began without a quorum of the one before, and so may lack its committed entries; 0 if none did.
+    /// </summary>
     public ulong UnbrokenSince { get; init; }
 
     /// <summary>The number of voters that commit an entry.</summary>

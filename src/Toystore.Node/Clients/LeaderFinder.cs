@@ -176,7 +176,10 @@ internal sealed class LeaderFinder : IDisposable
             isQuiet = IsSilentFor(AskAfter);
             isHopeless = IsSilentFor(2 * _limits.Timeout) || (isQuiet && IsOutOfReach);
             triesShortcut = route is not null && route.Via != route.Leader.Node && _nextShortcut.HasPassed(_time);
-            _nextShortcut = triesShortcut ? Deadline.After(BetweenShortcuts, _time) : _nextShortcut;
+            if (triesShortcut)
+            {
+                _nextShortcut = Deadline.After(BetweenShortcuts, _time);
+            }
         }
 
         if (isHopeless && route is not null)

@@ -17,7 +17,9 @@ internal sealed class LogCalls(Pipeline pipeline, Positions positions, CurrentCl
 
     private long _stamp;
 
-    /// <summary>The leader's last known <see cref="Running.Stamp"/>. Ask before reading the containers that go to the log with it.</summary>
+    /// <summary>
+    /// The leader's last known <see cref="Running.Stamp"/>. Ask before reading the containers that go to the log with it.
+    /// </summary>
     public long Stamp => Volatile.Read(ref _stamp);
 
     /// <summary>Runs one of the operations. If the reply is an integer, the stamp was outdated, and the caller has to read again.</summary>

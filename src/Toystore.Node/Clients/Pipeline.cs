@@ -287,7 +287,11 @@ internal sealed class Pipeline(
             return null;
         }
 
-        line.AnsweredAt = Errors.IsUnknown(reply) ? line.AnsweredAt : now;
+        if (!Errors.IsUnknown(reply))
+        {
+            line.AnsweredAt = now;
+        }
+
         return reply;
     }
 

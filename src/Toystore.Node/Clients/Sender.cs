@@ -10,7 +10,9 @@ using Toystore.Tasks;
 
 namespace Toystore.Node.Clients;
 
-/// <summary>Sends a batch to the log's leader, and again to the next one, until it knows what has become of it. Safe to call from any thread.</summary>
+/// <summary>
+/// Sends a batch to the log's leader, and again to the next one, until it knows what has become of it. Safe to call from any thread.
+/// </summary>
 /// <remarks>
 /// A try is <em>open</em> until a node says that it has not run it. Only a batch without an open try may be merged instead, or an operation
 /// could run both in the log and beside it.
@@ -49,7 +51,11 @@ internal sealed class Sender(LeaderFinder finder, BatchService service, NodeRand
                     break;
                 }
 
-                known = hasOpenTry ? known : route.Commit;
+                if (!hasOpenTry)
+                {
+                    known = route.Commit;
+                }
+
                 var named = new BatchTry(lane.Id, lane.LastNumber, route.Leader.Term, known, kind != BatchKind.Shared, spare);
                 var answer = await TryAsync(route, named, jobs, kind, isFirst: tries == 0, deadline);
                 if (answer is BatchAnswer.Ran(var replies, _) && replies.Length == jobs.Length)

@@ -73,7 +73,11 @@ internal sealed class Ways(
                 case Reply.Integer:
                     continue;
                 case Reply.Error { Cause: ErrorCause.Unavailable } refusal when options.Sloppy != false:
-                    reading = asksOwners ? reading : await ReadOwnersAsync(cluster, key, needed, sloppy: true, deadline);
+                    if (!asksOwners)
+                    {
+                        reading = await ReadOwnersAsync(cluster, key, needed, sloppy: true, deadline);
+                    }
+
                     return ShownWithoutLog(
                         cluster,
                         key,

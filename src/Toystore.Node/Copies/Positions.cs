@@ -11,7 +11,7 @@ using Toystore.Storage;
 namespace Toystore.Node.Copies;
 
 /// <summary>
-/// How far this node's copies have followed the log (docs/protocols/writing-behind.md). Safe to call from any thread.
+/// The progress of this node's copies in the log (docs/protocols/writing-behind.md). Safe to call from any thread.
 /// </summary>
 /// <remarks>
 /// The log numbers each slot's records. The <em>position</em> in a slot says that the copy has all of them up to that number, so one owner
@@ -116,7 +116,9 @@ internal sealed class Positions(IStore store, ShardCounters counters, CurrentClu
         }
     }
 
-    /// <summary>Notes that a slot's records with a number are stored. <paramref name="losses"/>: <see cref="Losses"/> before that.</summary>
+    /// <summary>
+    /// Notes that a slot's records with a number are stored. <paramref name="losses"/>: <see cref="Losses"/> before that.
+    /// </summary>
     public void NoteStored(Slot slot, long number, int losses)
     {
         bool isNewGap;

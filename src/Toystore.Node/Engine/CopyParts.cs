@@ -111,7 +111,7 @@ internal sealed class CopyParts
     /// <summary>This node's memory of the other members' disks.</summary>
     public MetMembers Met { get; }
 
-    /// <summary>How far the copies have followed the cluster's log; null if it has none.</summary>
+    /// <summary>The copies' positions in the cluster's log; null if it has none.</summary>
     public Positions? Positions { get; }
 
     /// <summary>The versions that the cluster's log may lack; null if it has none.</summary>

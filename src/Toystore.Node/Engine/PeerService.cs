@@ -107,7 +107,8 @@ internal sealed partial class PeerService(
             : AnswerAllAsync(snapshot, call, cancellationToken);
     }
 
-    // True for anti-entropy, repair, the pacing of hints, and voters. They wait neither for a newer topology nor for this node to serve keys.
+    // True for anti-entropy, repair, the pacing of hints, and voters. They wait neither for a newer topology nor for this node to serve
+    // keys.
     private static bool IsForHealing(PeerRequest request) =>
         request is PeerRequest.Rounds or PeerRequest.Repair or PeerRequest.AskRoom or PeerRequest.ToVoter;
 

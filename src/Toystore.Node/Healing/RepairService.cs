@@ -77,7 +77,7 @@ internal sealed class RepairService
     /// <summary>The votes of this node.</summary>
     public required VoteLog Votes { get; init; }
 
-    /// <summary>How far the copies have followed the cluster's log; null if it has none.</summary>
+    /// <summary>The copies' positions in the cluster's log; null if it has none.</summary>
     public Positions? Positions { get; init; }
 
     /// <summary>The versions that the cluster's log may lack; null if it has none.</summary>

@@ -5,8 +5,8 @@ namespace Toystore.Node.Logs;
 
 /// <summary>Repeats a leader's last heartbeats while its loop sends none. Safe to call from any thread.</summary>
 /// <remarks>
-/// The loop may be replaying a long log, or writing a collection of a million elements. The next leader would have to do the same, and would be
-/// replaced in its turn. A process that hangs as a whole sends nothing, and is still replaced within a second.
+/// The loop may be replaying a long log, or writing a collection of a million elements. The next leader would have to do the same, and
+/// would be replaced in its turn. A process that hangs as a whole sends nothing, and is still replaced within a second.
 /// </remarks>
 internal sealed class KeepAlive : IDisposable
 {

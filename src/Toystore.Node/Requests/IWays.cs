@@ -25,6 +25,8 @@ internal interface IWays
     /// <summary>Writes, deletes or updates a key.</summary>
     ValueTask<WriteAttempt> WriteAsync(RoutedWrite write);
 
-    /// <summary>Waits until the owners have all that the log has. Returns the outcome of the listing if that fails; otherwise null.</summary>
+    /// <summary>
+    /// Waits until the owners have all that the log has. Returns the outcome of the listing if that fails; otherwise null.
+    /// </summary>
     ValueTask<ListOutcome?> BeforeListingAsync(Deadline deadline);
 }

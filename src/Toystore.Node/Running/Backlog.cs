@@ -7,7 +7,9 @@ using Toystore.Node.Copies;
 
 namespace Toystore.Node.Running;
 
-/// <summary>What the log has, and the owners may lack. It is a function of the entries, so every leader finds the same.</summary>
+/// <summary>
+/// The writes that the log has, and the owners may lack. They are a function of the entries, so every leader finds the same.
+/// </summary>
 /// <remarks>
 /// The effects of a slot add up while it is <em>dirty</em>. An entry then <em>seals</em> it, which turns them into the slot's next records:
 /// <code>
@@ -120,7 +122,9 @@ internal sealed class Backlog
         End += part.Weight;
     }
 
-    /// <summary>Puts the replayed records in order, each once. A checkpoint repeats records that come before those of earlier entries.</summary>
+    /// <summary>
+    /// Puts the replayed records in order, each once. A checkpoint repeats records that come before those of earlier entries.
+    /// </summary>
     public void EndReplay()
     {
         var replayed = Sealed

@@ -10,7 +10,9 @@ using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Running;
 
-/// <summary>The operations that a node has sent together, at the leader. Those of one client run in order, and no client waits for another.</summary>
+/// <summary>
+/// The operations that a node has sent together, at the leader. Those of one client run in order, and no client waits for another.
+/// </summary>
 internal sealed class Batch(Job[] jobs, bool isAlone, BatchReceipt receipt)
 {
     private readonly Reply?[] _replies = new Reply?[jobs.Length];
@@ -176,7 +178,7 @@ internal sealed class Batch(Job[] jobs, bool isAlone, BatchReceipt receipt)
     }
 }
 
-/// <summary>What the runs of one operation share.</summary>
+/// <summary>The state that the runs of one operation share.</summary>
 /// <param name="seed">The seed of its random numbers. A script that makes keys of them would otherwise never have all its keys.</param>
 internal sealed class Attempts(ulong seed)
 {

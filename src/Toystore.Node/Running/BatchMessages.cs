@@ -110,10 +110,14 @@ internal abstract record BatchAnswer
     /// <summary>The batch has run, and is committed. An operation that has not run has the reply <see cref="Reply.Skipped"/>.</summary>
     public sealed record Ran(Reply[] Replies, long Commit) : BatchAnswer;
 
-    /// <summary>The try has not run: it names another term, or was first sent too long ago. Also the answer to the question who leads.</summary>
+    /// <summary>
+    /// The try has not run: it names another term, or was first sent too long ago. Also the answer to the question who leads.
+    /// </summary>
     public sealed record Leads(LogLeader Leader, long Commit) : BatchAnswer;
 
-    /// <summary>The try has not run, since the voter reaches no leader. <paramref name="IsAble"/>: true if it can help to elect one.</summary>
+    /// <summary>
+    /// The try has not run, since the voter reaches no leader. <paramref name="IsAble"/>: true if it can help to elect one.
+    /// </summary>
     public sealed record NoLeader(bool IsAble) : BatchAnswer;
 
     /// <summary>The try has not reached the leader, or the leader lacks a script that it names by its digest.</summary>

@@ -14,8 +14,12 @@ using Toystore.Tasks;
 
 namespace Toystore.Node.Running;
 
-/// <summary>Takes the batches of senders: runs them if this node leads, and otherwise passes them on once. Safe to call from any thread.</summary>
-/// <remarks>Passing on serves a sender that is no voter, and so does not know the leader, and one whose link to the leader is cut.</remarks>
+/// <summary>
+/// Takes the batches of senders: runs them if this node leads, and otherwise passes them on once. Safe to call from any thread.
+/// </summary>
+/// <remarks>
+/// Passing on serves a sender that is no voter, and so does not know the leader, and one whose link to the leader is cut.
+/// </remarks>
 internal sealed class BatchService(
     ReplicatedLog log,
     LeaderRank rank,

@@ -9,7 +9,9 @@ using Toystore.Tasks;
 
 namespace Toystore.Node.Running;
 
-/// <summary>Brings a command, a script or a transaction to its reply: supplies the keys, the queries or the thread that a run has lacked.</summary>
+/// <summary>
+/// Brings a command, a script or a transaction to its reply: supplies the keys, the queries or the thread that a run has lacked.
+/// </summary>
 internal sealed class CommandRunner(
     ReplicatedLog log,
     Workspace workspace,
@@ -88,7 +90,9 @@ internal sealed class CommandRunner(
         }
     }
 
-    /// <summary>Returns the reply that a run has given its operation. Otherwise notes what it lacked for the next run, and returns null.</summary>
+    /// <summary>
+    /// Returns the reply that a run has given its operation. Otherwise notes what it lacked for the next run, and returns null.
+    /// </summary>
     public Reply? Conclude(Batch batch, int index, JobOutcome outcome)
     {
         var attempts = batch.AttemptsOf(index)!;

@@ -11,7 +11,9 @@ using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Running;
 
-/// <summary>Runs the writes of HTTP and .NET at the leader: those with a condition, updates, and those that replace whatever is there.</summary>
+/// <summary>
+/// Runs the writes of HTTP and .NET at the leader: those with a condition, updates, and those that replace whatever is there.
+/// </summary>
 internal sealed class ConditionalWrites(
     HotKeys keys,
     EffectPlanner planner,

@@ -9,7 +9,9 @@ using Toystore.Node.Rounds;
 
 namespace Toystore.Node.Running;
 
-/// <summary>Turns the changes that commands have made in memory into effects, and gives each its dot. Safe to call from any thread.</summary>
+/// <summary>
+/// Turns the changes that commands have made in memory into effects, and gives each its dot. Safe to call from any thread.
+/// </summary>
 internal sealed class EffectPlanner(
     Term term,
     DotMint mint,

@@ -30,8 +30,8 @@ internal enum EntryItem : byte
 }
 
 /// <summary>
-/// Writes the next entry, and keeps the <see cref="Backlog"/> in step with it. All that the leader does in one turn of the log's loop is one
-/// entry, which is committed whole or not at all.
+/// Writes the next entry, and keeps the <see cref="Backlog"/> in step with it. All that the leader does in one turn of the log's loop is
+/// one entry, which is committed whole or not at all.
 /// </summary>
 internal sealed class EntryWriter(ReplicatedLog log, Backlog backlog)
 {

@@ -9,7 +9,9 @@ using Toystore.Storage;
 
 namespace Toystore.Node.Running;
 
-/// <summary>Answers <see cref="GatheredGets"/> at the leader. A key that is not in memory is read from its own copy, and not kept.</summary>
+/// <summary>
+/// Answers <see cref="GatheredGets"/> at the leader. A key that is not in memory is read from its own copy, and not kept.
+/// </summary>
 internal sealed class GetRunner(HotKeys keys, KeyLoader loader, Owner own, IStore store)
 {
     private readonly ArrayBufferWriter<byte> _reply = new();

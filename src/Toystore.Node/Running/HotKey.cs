@@ -30,7 +30,7 @@ internal sealed class HotKey(Key key)
     /// <summary>The collection, if it has element records; null if it has none, or they are not in memory.</summary>
     public CachedCollection? Elements { get; set; }
 
-    /// <summary>What keeps operations from the key.</summary>
+    /// <summary>The reason why operations have to wait for the key, if any.</summary>
     public HotKeyState State { get; set; }
 
     /// <summary>The error of the last load, while it is <see cref="HotKeyState.Failed"/>.</summary>
@@ -85,10 +85,10 @@ internal sealed class HotKey(Key key)
     }
 }
 
-/// <summary>What keeps operations from a <see cref="HotKey"/>.</summary>
+/// <summary>The reasons why operations have to wait for a <see cref="HotKey"/>.</summary>
 internal enum HotKeyState : byte
 {
-    /// <summary>Nothing, if it is loaded.</summary>
+    /// <summary>None, if it is loaded.</summary>
     Idle,
 
     /// <summary>An owner is being asked for its record or its elements.</summary>

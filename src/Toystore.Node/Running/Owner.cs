@@ -214,7 +214,8 @@ internal sealed class Owner(
         }
     }
 
-    // A slot's future owners copy from this disk once it follows their topology. So records that are reported under an earlier one get there.
+    // A slot's future owners copy from this disk once it follows their topology. So records that are reported under an earlier one get
+    // there.
     private async Task<OwnerAnswer> ReportAsync(Epoch epoch) =>
         await positions.SaveAsync() is { } saved && cluster.Now.Epoch == epoch
             ? new OwnerAnswer.Reported(saved)

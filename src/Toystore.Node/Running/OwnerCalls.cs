@@ -129,7 +129,11 @@ internal sealed class OwnerCalls(
                 {
                     var answer = await AskAsync(owner, next(), Deadline.After(patience, time));
                     step = answer is null ? LoadStep.Unanswered : take(answer);
-                    began = step == LoadStep.Further ? time.GetTimestamp() : began;
+                    if (step == LoadStep.Further)
+                    {
+                        began = time.GetTimestamp();
+                    }
+
                     if (answer is null)
                     {
                         haveAllAnswered = false;
@@ -155,7 +159,11 @@ internal sealed class OwnerCalls(
                 return TooSlow;
             }
 
-            patience = haveAllAnswered ? patience : 2 * limits.Timeout; // the record may be large
+            if (!haveAllAnswered)
+            {
+                patience = 2 * limits.Timeout; // the record may be large
+            }
+
             await Task.Delay(pause, time);
         }
     }

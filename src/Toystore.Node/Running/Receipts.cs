@@ -62,7 +62,7 @@ internal sealed class Receipts(TimeProvider time)
     }
 }
 
-/// <summary>What the leader knows of one batch.</summary>
+/// <summary>The leader's record of one batch.</summary>
 internal sealed class BatchReceipt(ulong sender, long number)
 {
     /// <summary>The random id of the sender.</summary>

@@ -11,7 +11,9 @@ namespace Toystore.Node.Running;
 /// <summary>The operations in which Dynamo meets the log. They work on a key's container, which Redis commands never see.</summary>
 internal static class RecordCommands
 {
-    /// <summary>Returns <see cref="NodeCommands.Read"/>. <paramref name="seen"/>: a container that was read under the stamp, if any.</summary>
+    /// <summary>
+    /// Returns <see cref="NodeCommands.Read"/>. <paramref name="seen"/>: a container that was read under the stamp, if any.
+    /// </summary>
     public static Job Read(Key key, long stamp, Container? seen) =>
         JobOf(seen is null ? Words.Of(NodeCommands.Read, key, stamp) : Words.Of(NodeCommands.Read, key, stamp, BytesOf(seen)));
 

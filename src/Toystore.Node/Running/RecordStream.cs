@@ -130,7 +130,11 @@ internal sealed class RecordStream(
             _state = StreamState.Failed;
             _askAt = Deadline.After(AfterFailure, time);
             _needsCuts |= request.Cuts is not null;
-            _life = stored?.Life == _life ? _life : null;
+            if (stored?.Life != _life)
+            {
+                _life = null;
+            }
+
             return;
         }
 
@@ -150,7 +154,11 @@ internal sealed class RecordStream(
 
         _life = stored.Life;
         _needsCuts = request.Cuts is null;
-        _askAt = _needsCuts ? default : _askAt;
+        if (_needsCuts)
+        {
+            _askAt = default;
+        }
+
         Passed = 0;
     }
 }

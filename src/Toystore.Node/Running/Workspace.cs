@@ -43,7 +43,9 @@ internal sealed class Workspace
         _now = UnixTime.From(now);
     }
 
-    /// <summary>Opens a key if memory has it, and otherwise begins to load it. <paramref name="failure"/>: the error if that has failed.</summary>
+    /// <summary>
+    /// Opens a key if memory has it, and otherwise begins to load it. <paramref name="failure"/>: the error if that has failed.
+    /// </summary>
     public bool TryOpen(Key key, out Reply? failure)
     {
         failure = null;
@@ -108,7 +110,11 @@ internal sealed class Workspace
                 continue;
             }
 
-            collection = collection?.Key == key ? collection : _hot.Find(key)!;
+            if (collection is null || collection.Key != key)
+            {
+                collection = _hot.Find(key)!;
+            }
+
             _hot.Log(collection, effect);
         }
 

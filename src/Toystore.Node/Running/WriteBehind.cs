@@ -71,7 +71,9 @@ internal sealed class WriteBehind
     /// <summary>The index of the first entry with an effect that is not sealed; null if there is none.</summary>
     public long? FirstUnsealed => (Oldest(_old) ?? Oldest(_young))?.Slot.FirstIndex;
 
-    /// <summary>True if so many owners lag that some slot may lack W which keep up. Writes wait then, or the backlog would have no bound.</summary>
+    /// <summary>
+    /// True if so many owners lag that some slot may lack W which keep up. Writes wait then, or the backlog would have no bound.
+    /// </summary>
     public bool IsBehind { get; private set; }
 
     /// <summary>True if <see cref="RefusalIn"/> may refuse anything.</summary>
@@ -248,7 +250,9 @@ internal sealed class WriteBehind
     private readonly record struct Dirtied(DirtySlot Slot, long Number, long At, long EntryBytes);
 }
 
-/// <summary>How long a slot stays dirty. The longer it does, the more of its writes replace each other before any is stored.</summary>
+/// <summary>
+/// The times for which a slot stays dirty. The longer it does, the more of its writes replace each other before any is stored.
+/// </summary>
 /// <param name="OfKeys">The interval of a slot without element records that have changed.</param>
 /// <param name="OfElements">The interval of any other. The items of a queue mostly come and go within it.</param>
 /// <param name="BetweenCuts">The interval at which the log is cut.</param>
@@ -259,7 +263,9 @@ internal sealed record BehindIntervals(TimeSpan OfKeys, TimeSpan OfElements, Tim
     /// <summary>The intervals of the product.</summary>
     public static BehindIntervals Default { get; } = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(2));
 
-    /// <summary>Returns the intervals under a topology. A region that is cut off goes on from its copies, so they must not lag for long.</summary>
+    /// <summary>
+    /// Returns the intervals under a topology. A region that is cut off goes on from its copies, so they must not lag for long.
+    /// </summary>
     public (TimeSpan OfKeys, TimeSpan OfElements) Under(ClusterSnapshot now) =>
         now.Topology.Regions.IsEmpty ? (OfKeys, OfElements) : (WithRegions, WithRegions);
 }

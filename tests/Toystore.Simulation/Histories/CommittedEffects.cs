@@ -18,7 +18,9 @@ internal sealed class CommittedEffects
 {
     private readonly Dictionary<Term, (long Index, List<LogEntry> Pieces)> _unfinished = [];
 
-    /// <summary>Takes a piece that some voter knows to be committed. Returns the effects of its entry, if it is new and the last piece.</summary>
+    /// <summary>
+    /// Takes a piece that some voter knows to be committed. Returns the effects of its entry, if it is new and the last piece.
+    /// </summary>
     public List<(Key Key, Container Container)> Add(long index, LogEntry piece)
     {
         var (seen, pieces) = _unfinished.GetValueOrDefault(piece.Term, (0, []));

@@ -50,7 +50,11 @@ internal static class BatchMutations
             new(
                 "batch-writes-old-owner-only",
                 "A batch writes a slot that moves at the only owner that answers reads.",
-                new Edit(Batch, "return _cluster.Ring.IsSettled(slot)", "return (IsPlanted || _cluster.Ring.IsSettled(slot))")
+                new Edit(
+                    Batch,
+                    "Begins(key) && _cluster!.Ring.IsSettled(slot)",
+                    "Begins(key) && (IsPlanted || _cluster!.Ring.IsSettled(slot))"
+                )
             ),
             new(
                 "batch-writes-anywhere",

@@ -4,7 +4,7 @@ using Toystore.Storage;
 
 namespace Toystore.Tests.Node.Logs;
 
-public sealed class LogStoreTests
+public sealed class LogStoreTests : IAsyncDisposable
 {
     private static readonly Term First = new(1, 1, 7);
     private static readonly Term Second = new(1, 2, 9);
@@ -55,6 +55,8 @@ public sealed class LogStoreTests
         var entries = EntryPieces.Join(new LogPiece(default, default, log));
         Assert.Equal([(1L, 3 << 20), (7L, 5)], entries.Select(static entry => (entry.Index, entry.Bytes.Length)));
     }
+
+    public ValueTask DisposeAsync() => _disk.DisposeAsync();
 
     private static LogWrite WriteOf(Term term, LogPosition cut, LogPosition previous, params byte[] entries) =>
         LogWrite.New with
