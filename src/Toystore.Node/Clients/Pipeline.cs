@@ -245,11 +245,12 @@ internal sealed class Pipeline(
     private static bool MayTakeLong(Operation operation) =>
         operation.Job.IsScriptOrTransaction || Job.CommandOf(operation.Job.Commands[0]).Name is not ("get" or "set");
 
-    // Ends an operation that nobody waits for any more.
+    // Ends an operation that cannot be sent, or that nobody waits for any more.
     private bool TryWithdraw(Operation operation)
     {
         var reply =
-            operation.Job.IsAbandoned?.Invoke() == true ? Reply.NullArray.Instance
+            operation.Job.Bytes > JobCodec.BytesMax ? JobQueue.TooLarge
+            : operation.Job.IsAbandoned?.Invoke() == true ? Reply.NullArray.Instance
             : operation.Job.Deadline is { } deadline && deadline.Remaining(time) <= (operation.Line!.HasFailed ? LastChance : TimeSpan.Zero)
                 ? NoLeader
             : null;

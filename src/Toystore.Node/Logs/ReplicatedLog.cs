@@ -328,7 +328,7 @@ internal sealed class ReplicatedLog(
 
         if (_alarmAt is not { } set || set.Remaining(time) <= TimeSpan.FromMilliseconds(1) || due.Timestamp < set.Timestamp)
         {
-            _alarmAt = due;
+            _alarmAt = Deadline.After(due.Remaining(time), time);
             alarm.Change(due.Remaining(time) + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
         }
     }

@@ -14,7 +14,9 @@ internal sealed partial class JobQueue
         "The key is still being read from the disk, or its owners are changing."
     );
     private static readonly Reply Abandoned = Errors.Of(ErrorCause.Busy, "The connection was closed before this request began.");
-    private static readonly Reply TooLarge = SizeErrors.Of(
+
+    /// <summary>The reply to a job that does not fit into a frame.</summary>
+    public static readonly Reply TooLarge = SizeErrors.Of(
         $"A command or a transaction can have at most {JobCodec.BytesMax >> 20} MiB, including the keys of other slots that it reads."
     );
 

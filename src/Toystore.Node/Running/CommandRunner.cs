@@ -25,6 +25,7 @@ internal sealed class CommandRunner(
 )
 {
     private const int BriefRecordsMax = 5000;
+    private const int ChangedBytesMax = 32 << 20;
     private const int ScoutedMax = 256;
 
     private Keyspace Keys => workspace.Keys;
@@ -46,6 +47,12 @@ internal sealed class CommandRunner(
             && Keys.IfOpen(only)?.Changes > 0
             && NodeCommands.AsksVersion(job.Commands[0])
         )
+        {
+            workspace.Flush();
+        }
+
+        // The journal keeps every string that was replaced.
+        if (Keys.ReplacedBytes + Keys.AddedBytes >= ChangedBytesMax)
         {
             workspace.Flush();
         }

@@ -54,7 +54,11 @@ internal sealed class Runner(
                 Run(batch, endAt);
             }
 
-            due = WriteBehind.Earlier(due, batch.IsFinished ? null : WriteBehind.Earlier(batch.ParkedUntil, batch.BeginBy));
+            if (!batch.IsFinished)
+            {
+                var isHeldBack = batch.IsWrite && behind.IsBehind;
+                due = WriteBehind.Earlier(due, isHeldBack ? batch.BeginBy : WriteBehind.Earlier(batch.ParkedUntil, batch.BeginBy));
+            }
         }
 
         workspace.Flush();

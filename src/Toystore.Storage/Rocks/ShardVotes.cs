@@ -37,7 +37,7 @@ internal sealed class ShardVotes(ShardDatabase database, RecordSaver saver, Shar
 
                 count++;
                 bytes += change.Bytes.Length;
-                var fits = count <= NewVotesMax && _votes.HasRoomFor(bytes);
+                var fits = count <= NewVotesMax && _votes.HasRoomFor(bytes, areSegments: request.Batch.HasOnlyNewKeys);
                 if (!fits || (!request.Batch.HasOnlyNewKeys && database.MayBeThere(StoreKeyBytes.Write(change.Key, buffer))))
                 {
                     return false;

@@ -9,7 +9,8 @@ namespace Toystore.Storage.Rocks;
 /// </summary>
 internal sealed unsafe class UnsavedVotes
 {
-    private const long BytesMax = 96 << 20;
+    private const long BytesMax = 4 << 20;
+    private const long SegmentBytesMax = 96 << 20; // those of a replicated log stay for several seconds
     private const int OverheadBytes = 128;
 
     private readonly Dictionary<StoreKey, (nint Start, int Length)> _records = []; // in native memory
@@ -19,7 +20,7 @@ internal sealed unsafe class UnsavedVotes
     public bool IsEmpty => _records.Count == 0;
 
     /// <summary>True if so many more bytes fit.</summary>
-    public bool HasRoomFor(long bytes) => _bytes + bytes <= BytesMax;
+    public bool HasRoomFor(long bytes, bool areSegments) => _bytes + bytes <= (areSegments ? SegmentBytesMax : BytesMax);
 
     /// <summary>True if a key has a record here.</summary>
     public bool Has(in StoreKey key) => _records.ContainsKey(key);

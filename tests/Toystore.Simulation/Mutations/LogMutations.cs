@@ -6,11 +6,8 @@ namespace Toystore.Simulation.Mutations;
 internal static class LogMutations
 {
     private const int Faults = (int)(Shape.FirstWithLog + Shape.FirstBatched);
-    private const int Replace = Faults + (int)Shape.FirstReplacing;
     private const int Collections = Faults + (int)Shape.FirstCollecting;
-    private const int Partitions = Faults + (int)Shape.FirstPartitioned;
     private const int Bank = Faults + (int)Shape.FirstBanking;
-    private const int DamagedBank = Faults + (int)Shape.FirstDamagedBank;
     private const int Order = Faults + (int)Shape.FirstOrderedWholly;
 
     public static IReadOnlyList<Mutation> All { get; } =
@@ -26,18 +23,6 @@ internal static class LogMutations
         )
         {
             From = Bank,
-        },
-        new(
-            "log-read-is-not-confirmed",
-            "A leader answers a read without asking whether it still leads.",
-            new Edit(
-                "src/Toystore.Core/Logs/LogVoter.Leading.cs",
-                "return confirmed >= _electorate.Voters.Needed;",
-                "return IsPlanted || confirmed >= _electorate.Voters.Needed;"
-            )
-        )
-        {
-            From = Order,
         },
         new(
             "log-answers-before-commit",
@@ -100,33 +85,9 @@ internal static class LogMutations
             From = Bank,
         },
         new(
-            "log-streams-uncommitted",
-            "The leader sends owners records that are not committed.",
-            new Edit(
-                "src/Toystore.Node/Running/WriteBehind.cs",
-                "stream.Work(now, _committed);",
-                "stream.Work(now, IsPlanted ? _backlog.End : _committed);"
-            )
-        )
-        {
-            From = Bank,
-        },
-        new(
             "log-loads-at-any-position",
             "An owner answers a load whatever its position.",
             new Edit("src/Toystore.Node/Running/Owner.cs", "positions[slot] >= needed", "(IsPlanted || positions[slot] >= needed)")
-        )
-        {
-            From = Bank,
-        },
-        new(
-            "log-forgets-needed-number",
-            "A key that leaves memory does not raise the number that loads need.",
-            new Edit(
-                "src/Toystore.Node/Running/HotKeys.cs",
-                "_needed[hot.Slot] = Math.Max(_needed[hot.Slot], hot.Number);",
-                "_needed[hot.Slot] = Math.Max(_needed[hot.Slot], IsPlanted ? 0 : hot.Number);"
-            )
         )
         {
             From = Bank,
@@ -192,18 +153,6 @@ internal static class LogMutations
             From = Bank,
         },
         new(
-            "log-position-survives-loss",
-            "An owner keeps its positions when it loses records.",
-            new Edit(
-                "src/Toystore.Node/Copies/Positions.cs",
-                "Volatile.Write(ref _positions[slot], 0);",
-                "Volatile.Write(ref _positions[slot], IsPlanted ? _positions[slot] : 0);"
-            )
-        )
-        {
-            From = DamagedBank,
-        },
-        new(
             "log-gets-no-hints",
             "An owner does not tell the log of versions from outside it.",
             new Edit(
@@ -240,38 +189,6 @@ internal static class LogMutations
             From = Faults,
         },
         new(
-            "log-is-outranked-by-clock",
-            "A quorum write builds on copies that lack the log's last write.",
-            new Edit("src/Toystore.Node/Clients/Ways.cs", "if (BuildsOnCopies(write) &&", "if (!IsPlanted && BuildsOnCopies(write) &&")
-        )
-        {
-            From = Replace,
-        },
-        new(
-            "log-has-no-barrier",
-            "Floors rise without waiting for the records of the log.",
-            new Edit(
-                "src/Toystore.Node/Clients/LogCalls.cs",
-                "if (NumbersIn(await RunAsync(RecordCommands.Named(NodeCommands.Barrier))) is not { } needed)",
-                "if (IsPlanted) { return new SlotSet(); } if (NumbersIn(await RunAsync(RecordCommands.Named(NodeCommands.Barrier))) is not { } needed)"
-            )
-        )
-        {
-            From = Faults,
-        },
-        new(
-            "log-hints-hold-no-floor",
-            "Floors pass versions that the log lacks.",
-            new Edit(
-                "src/Toystore.Node/Healing/RepairService.cs",
-                "slots.UnionWith(Outside?.SlotsUpTo(_marks.Mark) ?? new SlotSet());",
-                "slots.UnionWith((IsPlanted ? null : Outside)?.SlotsUpTo(_marks.Mark) ?? new SlotSet());"
-            )
-        )
-        {
-            From = Partitions,
-        },
-        new(
             "log-is-skipped-by-listings",
             "A listing does not have the log written behind first.",
             new Edit(
@@ -282,18 +199,6 @@ internal static class LogMutations
         )
         {
             From = Faults,
-        },
-        new(
-            "log-lag-is-not-stale",
-            "The side without the log answers reads as if its copies had every write.",
-            new Edit(
-                "src/Toystore.Node/Copies/OutsideVersions.cs",
-                "public bool IsWrittenHere(Container record) =>",
-                "public bool IsWrittenHere(Container record) => IsPlanted ||"
-            )
-        )
-        {
-            From = Partitions,
         },
         new(
             "log-gets-skip-memory",

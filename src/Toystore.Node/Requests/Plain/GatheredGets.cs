@@ -40,7 +40,8 @@ internal sealed class GatheredGets
     /// <summary>Asks the leader. If that fails, all keys stay unread.</summary>
     public async ValueTask RunAsync(IWays ways, Deadline deadline)
     {
-        var from = new ByteReader(await ways.GetAsync(_keys.WrittenMemory, deadline));
+        // The operation may outlive its deadline, and so needs bytes of its own.
+        var from = new ByteReader(await ways.GetAsync(_keys.WrittenSpan.ToArray(), deadline));
         while (!from.IsAtEnd && !from.HasFailed)
         {
             var count = from.Number(limit: Empty + ValueBytesMax + 1);

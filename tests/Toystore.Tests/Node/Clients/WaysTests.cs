@@ -1,4 +1,7 @@
+using Toystore.Commands;
+using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Routing;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
@@ -71,6 +74,16 @@ public sealed class WaysTests
             cluster.Heal();
             await cluster.PassAsync(6 * LogWorld.Settling);
             Assert.Equal("[larger smaller]", await cluster.CallAsync(2, $"smembers {cart}"));
+        });
+
+    [Fact]
+    public void A_command_that_fits_into_no_frame_is_refused_at_once() =>
+        LogWorld.Run(async cluster =>
+        {
+            var item = new string('x', 1 << 20);
+            var request = Words.Of((string[])["rpush", "q", .. Enumerable.Repeat(item, (JobCodec.BytesMax >> 20) + 1)]).Kept();
+            var (reply, took) = await cluster.TimeAsync(() => cluster.Nodes[1].Engine.Commands.RunAsync(request).AsTask());
+            Assert.Equal((JobQueue.TooLarge, 0), (reply, took));
         });
 
     [Fact]
