@@ -277,9 +277,11 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
             .SelectMany(static each => each.Value)
             .Where(command.MayHaveWritten)
             .ToList();
-        if (cluster.WritesBehind && written.TrueForAll(static version => version.Dot.Actor.Node == default))
+        if (cluster.WritesBehind)
         {
-            return QuorumsOf(command.Key).Strict.Writes; // the log has it
+            // Reads ask the log, not the owners, so they need not show a fallback's write until its hint has arrived.
+            var isLogged = written.TrueForAll(static version => version.Dot.Actor.Node == default);
+            return isLogged ? QuorumsOf(command.Key).Strict.Writes : 0;
         }
 
         var own = command.Items.SelectMany(static item => item.Versions).ToList();
