@@ -154,7 +154,7 @@ public sealed class ConsoleTests : RealProcessTests
         await visit.SeesAsync("All owners hold the same.");
         await visit.TakePictureAsync("siblings");
         await visit.Page.GetByLabel("Merged value").FillAsync("bread, milk");
-        await visit.Button("Save as the one value").ClickAsync();
+        await visit.PressAsync("Save as the one value");
 
         await visit.SeesAsync(visit.Button("Save"));
         using var client = cluster[1].Connect();

@@ -63,7 +63,7 @@ internal sealed record NamedTheme(string Name, ulong First, ulong Rest, ulong Tw
             .Select(static theme => new NamedTheme(
                 $"log-{theme.Name}",
                 Shape.FirstWithLog + theme.First,
-                Rest: 2,
+                Rest: theme.Name is "collections" or "packing" ? 5u : 2, // many of their seeds run with a tiny cache or other limits
                 Twice: theme.Name is "faults" or "bank" or "order-all" ? 1u : 0,
                 Basic: theme.Name is "faults" or "collections" or "bank" or "order-all" ? 1u : 0,
                 theme.Summary

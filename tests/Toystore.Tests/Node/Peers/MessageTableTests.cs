@@ -23,7 +23,7 @@ public sealed class MessageTableTests
 
     [Fact]
     public void A_node_knows_what_to_do_with_every_request() =>
-        TestCluster.Run(async cluster =>
+        LogWorld.Run(async cluster =>
         {
             // These have no content, so most fail, but only after they were recognized. Those about the topology and access
             // never reach the engine.

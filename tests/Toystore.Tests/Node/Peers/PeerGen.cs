@@ -334,6 +334,9 @@ internal static class PeerGen
         Gen.Select(Gen.Enum<ChannelKind>(), Bytes, Names, (kind, pattern, names) =>
             (PeerRequest)new PeerRequest.AskChannels(kind, pattern, names)
         ),
+        Bytes.Select(bytes => (PeerRequest)new PeerRequest.ToVoter(bytes)),
+        Bytes.Select(bytes => (PeerRequest)new PeerRequest.RunBatch(bytes)),
+        Bytes.Select(bytes => (PeerRequest)new PeerRequest.ToOwner(bytes)),
         Bytes.Select(bytes => (PeerRequest)new PeerRequest.Watch(bytes)),
         Bytes.Select(bytes => (PeerRequest)new PeerRequest.Caches(bytes)),
         Bytes.Select(bytes => (PeerRequest)new PeerRequest.Insight(bytes)),
@@ -419,6 +422,7 @@ internal static class PeerGen
         Gen.Select(Names, Gen.Long, (names, listeners) =>
             (PeerReply)new PeerReply.Channels([.. names.Select(name => new ChannelCount(name, listeners))])
         ),
+        Bytes.Select(bytes => (PeerReply)new PeerReply.OfLog(bytes)),
         Bytes.Select(bytes => (PeerReply)new PeerReply.Watch(bytes)),
         Bytes.Select(bytes => (PeerReply)new PeerReply.Caches(bytes)),
         Bytes.Select(bytes => (PeerReply)new PeerReply.Insight(bytes)),
