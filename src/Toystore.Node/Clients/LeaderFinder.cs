@@ -18,6 +18,7 @@ internal sealed class LeaderFinder : IDisposable
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan AskAfter = TimeSpan.FromMilliseconds(150);
     private static readonly TimeSpan SilentAfter = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan AnswerWait = TimeSpan.FromSeconds(1); // two round trips, however short the timeout of requests is
     private static readonly TimeSpan BetweenShortcuts = TimeSpan.FromSeconds(1);
 
     private readonly ReplicatedLog _log;
@@ -30,7 +31,7 @@ internal sealed class LeaderFinder : IDisposable
     private readonly ITimer _timer;
     private readonly Lock _lock = new(); // guards the fields below
     private readonly Dictionary<NodeId, Task> _asking = [];
-    private readonly Dictionary<NodeId, Deadline> _unableUntil = [];
+    private readonly Dictionary<NodeId, (Readiness Readiness, Deadline Until)> _said = [];
     private TaskCompletionSource? _found; // null unless somebody waits for a route
     private LeaderRoute? _route;
     private long? _unansweredSince; // the timestamp since which the route has owed an answer
@@ -78,8 +79,7 @@ internal sealed class LeaderFinder : IDisposable
         {
             lock (_lock)
             {
-                return Route is null
-                    && _rank.LacksQuorum(voter => _unableUntil.TryGetValue(voter, out var until) && !until.HasPassed(_time));
+                return Route is null && _rank.LacksQuorum(ReadinessOf);
             }
         }
     }
@@ -150,6 +150,9 @@ internal sealed class LeaderFinder : IDisposable
 
     private bool IsSilentFor(TimeSpan span) => _unansweredSince is { } since && _time.GetElapsedTime(since) >= span;
 
+    private Readiness ReadinessOf(NodeId voter) =>
+        _said.TryGetValue(voter, out var said) && !said.Until.HasPassed(_time) ? said.Readiness : Readiness.Ready;
+
     private void FollowOwnVoter()
     {
         if (_log.Leader is { } leader)
@@ -218,17 +221,12 @@ internal sealed class LeaderFinder : IDisposable
 
     private async Unawaited AskAsync(NodeId voter, TaskCompletionSource? answered = null)
     {
-        var answer = await _service.SendAsync(
-            voter,
-            default,
-            [],
-            false,
-            Deadline.After(_limits.Timeout / 2, _time),
-            CancellationToken.None
-        );
+        var answer = await _service.SendAsync(voter, default, [], false, Deadline.After(AnswerWait, _time), CancellationToken.None);
         lock (_lock)
         {
-            _unableUntil[voter] = answer is BatchAnswer.NoLeader { IsAble: false } ? Deadline.After(_limits.Timeout / 4, _time) : default;
+            _said[voter] = answer is BatchAnswer.NoLeader(var readiness)
+                ? (readiness, Deadline.After(_limits.Timeout / 4, _time))
+                : default;
         }
 
         if (answer is BatchAnswer.Leads(var leader, var commit))

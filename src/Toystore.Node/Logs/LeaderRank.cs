@@ -61,29 +61,45 @@ internal sealed class LeaderRank(CurrentCluster cluster, IStore store, KnownSlot
 
     /// <summary>
     /// True if there is evidence that too few voters are within reach to commit anything. A timeout is no such evidence.
-    /// <paramref name="isUnable"/>: true for a voter that has said that it cannot help.
+    /// <paramref name="readinessOf"/>: what each voter has said of itself.
     /// </summary>
-    public bool LacksQuorum(Func<NodeId, bool>? isUnable = null)
+    public bool LacksQuorum(Func<NodeId, Readiness>? readinessOf = null)
     {
         var now = cluster.Now;
         var electorate = now.Electorate!;
-        var lacksQuorum = CountAble(electorate.Voters, now, isUnable) < electorate.CommitQuorum;
+        var lacksQuorum = CountAble(electorate.Voters, now, readinessOf) < electorate.CommitQuorum;
         foreach (var group in electorate.Former)
         {
-            lacksQuorum |= CountAble(group, now, isUnable) < group.Needed;
+            lacksQuorum |= CountAble(group, now, readinessOf) < group.Needed;
         }
 
         return lacksQuorum;
     }
 
-    private int CountAble(VoterGroup group, ClusterSnapshot now, Func<NodeId, bool>? isUnable)
+    private int CountAble(VoterGroup group, ClusterSnapshot now, Func<NodeId, Readiness>? readinessOf)
     {
-        var able = 0;
+        var ready = 0;
+        var lost = 0;
         foreach (var voter in group.Members)
         {
-            able += reach.IsOutOfReach(now, voter) || isUnable?.Invoke(voter) == true ? 0 : 1;
+            var readiness = reach.IsOutOfReach(now, voter) ? Readiness.Unable : readinessOf?.Invoke(voter) ?? Readiness.Ready;
+            ready += readiness == Readiness.Ready ? 1 : 0;
+            lost += readiness == Readiness.LacksLog ? 1 : 0;
         }
 
-        return able;
+        return ready + lost == group.Members.Length ? ready + lost : ready;
     }
+}
+
+/// <summary>How far a voter can help to elect a leader.</summary>
+internal enum Readiness : byte
+{
+    /// <summary>It has its log or is about to, and can add to it.</summary>
+    Ready,
+
+    /// <summary>It has lost its log, so it helps only if all other voters do.</summary>
+    LacksLog,
+
+    /// <summary>It cannot add to its log, or reaches too few voters itself.</summary>
+    Unable,
 }

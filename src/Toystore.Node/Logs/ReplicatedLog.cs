@@ -72,8 +72,15 @@ internal sealed class ReplicatedLog(
     /// <summary>The work of this node as the leader; null if it does not lead.</summary>
     public ITenure? Tenure => _tenure;
 
-    /// <summary>True if this node can help to elect a leader: it has its log or is about to, and can add to it.</summary>
-    public bool IsAble => !IsDiskRefusing && (_voter is { } voter ? voter.Trust != DiskTrust.Lost : !_startsUntil.HasPassed(time));
+    /// <summary>How far this node can help to elect a leader.</summary>
+    public Readiness Readiness =>
+        _voter switch
+        {
+            _ when IsDiskRefusing => Readiness.Unable,
+            null when _startsUntil.HasPassed(time) => Readiness.Unable,
+            { Trust: DiskTrust.Lost } => Readiness.LacksLog,
+            _ => Readiness.Ready,
+        };
 
     /// <summary>An awaitable that goes on in the loop, up to the next <c>await</c>.</summary>
     public LoopTurn Turn => new(this);

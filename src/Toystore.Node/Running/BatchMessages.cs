@@ -63,7 +63,7 @@ internal abstract record BatchAnswer
         {
             Kind.Ran => ReadRan(ref from),
             Kind.Leads => new Leads(new LogLeader(new NodeId(from.U64()), from.Term()), from.Long()),
-            Kind.NoLeader => new NoLeader(from.Bool()),
+            Kind.NoLeader => new NoLeader((Readiness)from.U8((int)Readiness.Unable)),
             Kind.NotTaken => NotTaken.Instance,
             _ => Interrupted.Instance,
         };
@@ -91,7 +91,7 @@ internal abstract record BatchAnswer
                 break;
             case NoLeader none:
                 to.U8((byte)Kind.NoLeader);
-                to.Bool(none.IsAble);
+                to.U8((byte)none.Readiness);
                 break;
             default:
                 to.U8((byte)(this is NotTaken ? Kind.NotTaken : Kind.Interrupted));
@@ -115,10 +115,8 @@ internal abstract record BatchAnswer
     /// </summary>
     public sealed record Leads(LogLeader Leader, long Commit) : BatchAnswer;
 
-    /// <summary>
-    /// The try has not run, since the voter reaches no leader. <paramref name="IsAble"/>: true if it can help to elect one.
-    /// </summary>
-    public sealed record NoLeader(bool IsAble) : BatchAnswer;
+    /// <summary>The try has not run, since the voter reaches no leader.</summary>
+    public sealed record NoLeader(Readiness Readiness) : BatchAnswer;
 
     /// <summary>The try has not reached the leader, or the leader lacks a script that it names by its digest.</summary>
     public sealed record NotTaken : BatchAnswer

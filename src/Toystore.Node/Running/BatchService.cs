@@ -102,7 +102,7 @@ internal sealed class BatchService(
         return (jobs is null ? BatchAnswer.NotTaken.Instance : await RunAsync(named, jobs, deadline)).ToReply();
     }
 
-    private BatchAnswer.NoLeader NoLeader() => new(IsAble: log.IsAble && !rank.LacksQuorum());
+    private BatchAnswer.NoLeader NoLeader() => new(rank.LacksQuorum() ? Readiness.Unable : log.Readiness);
 
     // A leader that cannot commit would only give its senders unknown outcomes.
     private ValueTask<BatchAnswer> RunAsync(BatchTry named, Job[] jobs, Deadline deadline) =>

@@ -104,7 +104,6 @@ internal static class FoundLate
         ["log-commits-with-one-disk"] = 125_500_010,
         ["log-cuts-unstored-records"] = 125_500_021,
         ["log-forgets-names"] = 131_500_018,
-        ["log-gets-no-hints"] = 115_500_017,
         ["log-is-skipped-by-listings"] = 100_500_017,
         ["lone-observation-not-read"] = 27_000_662,
         ["lost-forward-is-not-done"] = 10,

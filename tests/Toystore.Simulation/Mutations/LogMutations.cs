@@ -153,18 +153,6 @@ internal static class LogMutations
             From = Bank,
         },
         new(
-            "log-gets-no-hints",
-            "An owner does not tell the log of versions from outside it.",
-            new Edit(
-                "src/Toystore.Node/Copies/OutsideVersions.cs",
-                "if (!IsOutside(dot, floors[place.Slot]) ||",
-                "if (IsPlanted || !IsOutside(dot, floors[place.Slot]) ||"
-            )
-        )
-        {
-            From = Collections,
-        },
-        new(
             "log-is-skipped-by-reads",
             "A quorum read does not ask the log.",
             new Edit(
@@ -219,6 +207,34 @@ internal static class LogMutations
         )
         {
             From = Order,
+        },
+        new(
+            "log-dot-ignores-mark",
+            "A dot is above its record's context, but not above the mark.",
+            new Edit("src/Toystore.Node/Running/EffectPlanner.cs", "time > seen[_actor] ? time", "!IsPlanted && time > seen[_actor] ? time")
+        )
+        {
+            From = Bank,
+        },
+        new(
+            "log-seals-nothing-at-first",
+            "A new leader does not seal what its predecessor has left dirty.",
+            new Edit("src/Toystore.Node/Running/EntryWriter.cs", "backlog.Dirty.ToList()", "backlog.Dirty.Where(_ => !IsPlanted).ToList()")
+        )
+        {
+            From = Bank,
+        },
+        new(
+            "log-exchange-gives-too-much",
+            "An exchange gives an owner a position that the other had not reached.",
+            new Edit(
+                "src/Toystore.Node/Copies/Positions.cs",
+                "Raise(slot, theirs.Positions?[slot] ?? 0);",
+                "Raise(slot, (theirs.Positions?[slot] ?? 0) + (IsPlanted ? 1 : 0));"
+            )
+        )
+        {
+            From = Bank,
         },
     ];
 }

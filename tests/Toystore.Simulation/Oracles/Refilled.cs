@@ -10,7 +10,7 @@ namespace Toystore.Simulation.Oracles;
 /// An owner that lost data may mark a slot as known only when it holds every earlier acknowledged write, or knows it to be replaced
 /// (docs/protocols/floors.md, rule 17). The oracle checks the disk when that mark is stored, for the writes that W owners held before this
 /// disk came into use and that no other disk has lost since. To avoid false alarms it skips writes with several dots, and those with W = 1,
-/// whose only copy may have been on the lost disk.
+/// whose only copy may have been on the lost disk. A write of the log need not be in any copy yet.
 /// </summary>
 internal sealed class Refilled : IOracle
 {
@@ -52,6 +52,7 @@ internal sealed class Refilled : IOracle
         {
             if (
                 write is not { Attempts: 1, Dots.Count: 1 }
+                || (_cluster.WritesBehind && !write.IsQuorumRequest)
                 || !write.Facts.Exists(fact => fact.By == write && fact.Known < since && MustHave(node, write, fact))
             )
             {

@@ -144,6 +144,30 @@ public sealed class TakeoverTests
         });
 
     [Fact]
+    public void A_voter_that_has_lost_its_log_causes_no_fallback_while_all_voters_are_up() =>
+        LogWorld.Run(LogWorld.Three with { Members = 2 }, async cluster =>
+        {
+            Assert.Equal("1", await cluster.AskAsync(1, "incr n"));
+            cluster.Crash(0);
+            await cluster.StartWithAsync(0, disk: null);
+            await cluster.PassAsync(100);
+
+            Assert.Equal("2", await cluster.AskAsync(1, "incr n"));
+        });
+
+    [Fact]
+    public void The_leader_is_found_with_a_timeout_of_little_more_than_a_round_trip() =>
+        LogWorld.Run(LogWorld.Three with { Set = static options => options.Timeout = TimeSpan.FromMilliseconds(100) }, async cluster =>
+        {
+            cluster.Link(2, 0).Distance = cluster.Link(2, 1).Distance = TimeSpan.FromMilliseconds(30);
+            await cluster.StopAsync(2);
+            await cluster.StartAsync(2);
+            await cluster.PassAsync(2000);
+
+            Assert.Equal("1", await cluster.AskAsync(2, "incr n"));
+        });
+
+    [Fact]
     public void A_node_that_is_no_voter_follows_a_takeover() => LogWorld.Run(LogWorld.Three with { Members = 4 }, async cluster =>
         {
             Assert.DoesNotContain(cluster.Nodes[3].Id, cluster.Nodes[3].Engine.Snapshot.Electorate!.Voters.Members);

@@ -1,7 +1,9 @@
 using System.Text;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Peers.Messages;
 using Toystore.Node.Running;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
@@ -12,6 +14,7 @@ namespace Toystore.Tests.Node.Running;
 public sealed class WritingBehindTests
 {
     private static readonly string Large = new('x', 20_000); // such an element has a record of its own
+    private static readonly BehindIntervals Slow = BehindIntervals.Default with { OfKeys = TimeSpan.FromMinutes(2) };
 
     [Fact]
     public void The_writes_of_an_interval_are_one_record_at_each_owner() =>
@@ -105,8 +108,7 @@ public sealed class WritingBehindTests
             await cluster.AskAsync(0, $"set {key} old");
             foreach (var owner in cluster.OwnersOf(key))
             {
-                cluster.Link(0, owner).Rule = static request =>
-                    request is Toystore.Node.Peers.Messages.PeerRequest.ToOwner ? Passage.Refuse : Passage.Deliver;
+                cluster.Link(0, owner).Rule = static request => request is PeerRequest.ToOwner ? Passage.Refuse : Passage.Deliver;
             }
 
             await cluster.AskAsync(0, $"set {key} new");
@@ -115,6 +117,76 @@ public sealed class WritingBehindTests
             cluster.Crash(0);
             await cluster.PassAsync(2000);
             Assert.Equal("new", await cluster.AskAsync(1, $"get {key}"));
+        });
+
+    [Fact]
+    public void No_copy_gets_records_that_are_not_committed() =>
+        LogWorld.Run(async cluster =>
+        {
+            cluster.Nodes[1].Store.HoldWrites();
+            cluster.Nodes[2].Store.HoldWrites();
+            var writing = cluster.AskAsync(0, "set k v");
+            await cluster.PassAsync(1500);
+            Assert.True((await cluster.CopyAsync(0, "k")).IsEmpty);
+
+            cluster.Nodes[1].Store.ReleaseWrites();
+            Assert.Equal("OK", await writing);
+        });
+
+    [Fact]
+    public void A_key_that_has_left_memory_is_loaded_only_from_an_owner_with_its_last_records() =>
+        LogWorld.Run(async cluster =>
+        {
+            await cluster.AskAsync(1, "set k old");
+            await cluster.PassAsync(LogWorld.Settling);
+
+            cluster.Nodes[0].Store.Rule = static batch => HasData(batch) ? StoreWrite.Failed : StoreWrite.Done;
+            await cluster.AskAsync(1, "set k new");
+            await cluster.PassAsync(2500);
+
+            Assert.Equal(0, ((Tenure)cluster.Nodes[0].Engine.Log!.Tenure!).HotKeys);
+            Assert.Equal("new", await cluster.AskAsync(1, "get k"));
+        });
+
+    [Fact]
+    public void No_floor_passes_a_write_that_is_only_in_the_log() =>
+        LogWorld.Run(LogWorld.Three with { Seams = static seams => seams with { Intervals = Slow } }, async cluster =>
+        {
+            await cluster[1].DeleteAsync("{k}gone", new WriteOptions { W = 1 });
+            await cluster.AskAsync(1, "set k v");
+            await cluster.PassAsync(Slow.OfKeys.TotalMilliseconds + LogWorld.Settling);
+
+            Assert.Equal("v", await cluster.ReadAsync(2, "k", r: 1));
+        });
+
+    [Fact]
+    public void An_owner_reports_its_positions_only_under_its_own_topology() =>
+        LogWorld.Run(async cluster =>
+        {
+            var epoch = cluster.Nodes[1].Engine.Snapshot.Epoch;
+
+            Assert.IsType<OwnerAnswer.Reported>(await ReportAsync(epoch));
+            Assert.IsType<OwnerAnswer.Unable>(await ReportAsync(epoch with { Number = epoch.Number + 1 }));
+
+            async Task<OwnerAnswer?> ReportAsync(Epoch under)
+            {
+                var request = new PeerRequest.ToOwner(new OwnerRequest.Report(under).Encode());
+                var deadline = Deadline.After(TimeSpan.FromSeconds(1), cluster.Time);
+                var reply = await cluster.Nodes[0].Network.CallAsync(cluster.Nodes[1].Id, epoch, request, deadline, CancellationToken.None);
+                return OwnerAnswer.Decode(Assert.IsType<PeerReply.OfLog>(reply).Message);
+            }
+        });
+
+    [Fact]
+    public void The_numbers_leap_in_a_generation_that_may_lack_entries() =>
+        LogWorld.Run(static cluster =>
+        {
+            var backlog = new Backlog();
+            backlog.Numbers[Slot.Of((Key)"k")] = 7;
+            new EntryWriter(cluster.Nodes[0].Engine.Log!, backlog).BeginTerm(unbrokenSince: 3);
+
+            Assert.Equal(3L << 40, backlog.Numbers[Slot.Of((Key)"k")]);
+            return Task.CompletedTask;
         });
 
     [Fact]
@@ -136,6 +208,8 @@ public sealed class WritingBehindTests
             cluster.Crash(0);
             Assert.Equal("[0 6000]", await cluster.ExecAsync(1, "llen from", "llen to"));
         });
+
+    private static bool HasData(StoreBatch batch) => batch.Changes.ToArray().Any(static change => change.Key.Area == StoreArea.Data);
 
     private static int RecordsAskedOf(TestNode node) =>
         node.Store.Asked.Sum(static asked => asked.Batch.Changes.ToArray().Count(static change => change.Key.Area == StoreArea.Data));

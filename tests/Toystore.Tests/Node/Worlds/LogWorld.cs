@@ -1,5 +1,10 @@
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Versions;
+using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Running;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Tests.Node.Worlds;
@@ -13,6 +18,8 @@ internal static class LogWorld
     public static readonly ClusterShape Three = new() { HasLog = true };
 
     public static readonly ClusterShape Five = Three with { Members = 5 };
+
+    private static long s_senders;
 
     /// <summary>Runs a scenario once the log has a leader.</summary>
     public static void Run(ClusterShape shape, Func<TestCluster, Task> scenario) => TestCluster.Run(shape, async cluster =>
@@ -29,6 +36,46 @@ internal static class LogWorld
     /// <summary>Returns the running node that leads the log; -1 if none does.</summary>
     public static int Leader(this TestCluster cluster) =>
         cluster.Nodes.FindIndex(static node => node is { IsUp: true, Engine.Log.Tenure: not null });
+
+    /// <summary>Has the leader run one of the operations in which Dynamo meets the log.</summary>
+    public static async Task<Reply> RunAtLeaderAsync(this TestCluster cluster, Job job)
+    {
+        var answer = await cluster.TryAsync(
+            cluster.NewTry() with
+            {
+                Sender = (ulong)Interlocked.Increment(ref s_senders),
+                IsAlone = true,
+            },
+            job
+        );
+        return Assert.Single(Assert.IsType<BatchAnswer.Ran>(answer).Replies);
+    }
+
+    /// <summary>Returns the name of a sender's first batch, for the present leader.</summary>
+    public static BatchTry NewTry(this TestCluster cluster)
+    {
+        var log = cluster.Nodes[cluster.Leader()].Engine.Log!;
+        return new BatchTry(Sender: 0, Number: 1, log.Leader!.Term, log.Commit, IsAlone: false, Spare: TimeSpan.Zero);
+    }
+
+    /// <summary>Gives the leader a try of a batch.</summary>
+    public static Task<BatchAnswer> TryAsync(this TestCluster cluster, BatchTry named, params Job[] jobs)
+    {
+        var tenure = (Tenure)cluster.Nodes[cluster.Leader()].Engine.Log!.Tenure!;
+        return tenure.RunAsync(named, jobs, Deadline.After(TimeSpan.FromSeconds(10), cluster.Time)).AsTask();
+    }
+
+    /// <summary>Refuses some requests between all nodes, by their content and their target.</summary>
+    public static void Refuse(this TestCluster cluster, Func<PeerRequest, int, bool> isRefused)
+    {
+        for (var from = 0; from < cluster.Nodes.Count; from++)
+        {
+            foreach (var to in Enumerable.Range(0, cluster.Nodes.Count).Where(to => to != from))
+            {
+                cluster.Link(from, to).Rule = request => isRefused(request, to) ? Passage.Overload : Passage.Deliver;
+            }
+        }
+    }
 
     /// <summary>Returns a node's copy of a key.</summary>
     public static async Task<Container> CopyAsync(this TestCluster cluster, int node, Key key)
