@@ -19,7 +19,8 @@ internal sealed record LogWrite(Term Term, bool IsLost, LogPiece Piece)
 /// </summary>
 internal sealed class LogDisk(LogWrite stored)
 {
-    private Header? _synced = Header.Of(stored); // null after a failed write, which may have changed it
+    // Null after a failed write, which may have changed it, and after a loss, which the host may have only just found.
+    private Header? _synced = stored.IsLost ? null : Header.Of(stored);
     private (Header Header, long End)? _underWay;
 
     /// <summary>The highest term that is on the disk.</summary>

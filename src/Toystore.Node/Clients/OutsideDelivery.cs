@@ -1,7 +1,9 @@
 using Toystore.Commands;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
+using Toystore.Node.Requests;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
@@ -9,11 +11,18 @@ using Toystore.Storage;
 namespace Toystore.Node.Clients;
 
 /// <summary>Brings the log the versions that this node's copies have got from outside it (<see cref="OutsideVersions"/>).</summary>
-internal sealed class OutsideDelivery(OutsideVersions outside, Replica replica, LogCalls calls, LeaderFinder finder, TimeProvider time)
-    : BackgroundLoop
+internal sealed class OutsideDelivery(
+    OutsideVersions outside,
+    Replica replica,
+    LogCalls calls,
+    LeaderFinder finder,
+    CurrentCluster cluster,
+    TimeProvider time
+) : BackgroundLoop
 {
     private const int RecordsAtOnce = 512;
     private const int BytesAtOnce = 512 << 10;
+    private const int OwnerSetsAtOnce = 16;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan AfterFailure = TimeSpan.FromMilliseconds(250);
@@ -41,11 +50,26 @@ internal sealed class OutsideDelivery(OutsideVersions outside, Replica replica, 
         }
     }
 
+    // The log refuses records whose owners cannot store them, and those must not hold up the others.
     private async Task<bool> TryDeliverAsync(List<OutsideVersions.Unlogged> listed)
     {
-        // The log may refuse the records of some slots, and those must not hold up all others.
-        listed = [.. listed.OrderBy(static record => Slot.Of(record.Key).Index)];
+        var now = cluster.Now;
         var areAll = true;
+        foreach (var ownerSets in listed.GroupBy(record => WorkWindow.LaneOf(now, Slot.Of(record.Key))).Chunk(OwnerSetsAtOnce))
+        {
+            var outcomes = await Task.WhenAll(ownerSets.Select(records => TrySyncAsync([.. records])));
+            areAll &= !outcomes.Contains(false);
+            if (!areAll && finder.Route is null)
+            {
+                break;
+            }
+        }
+
+        return areAll;
+    }
+
+    private async Task<bool> TrySyncAsync(List<OutsideVersions.Unlogged> listed)
+    {
         for (var next = 0; next < listed.Count; )
         {
             var stamp = calls.Stamp;
@@ -69,23 +93,18 @@ internal sealed class OutsideDelivery(OutsideVersions outside, Replica replica, 
                 .Where(static each => each.Container.LastWrite is not null)
                 .Select(static each => (each.Listed.Key, each.Container));
             var reply = stored.Any() ? await calls.RunAsync(RecordCommands.Sync(stamp, stored)).AsTask().WaitAsync(Stopping) : Reply.Ok;
-            if (reply is Reply.Error && finder.Route is null)
+            if (reply is Reply.Error)
             {
                 return false;
             }
 
-            if (reply is Reply.Error)
-            {
-                areAll = false;
-                next = end;
-            }
-            else if (reply is not Reply.Integer)
+            if (reply is not Reply.Integer)
             {
                 outside.Remove(records.Select(static each => each.Listed));
                 next = end;
             }
         }
 
-        return areAll;
+        return true;
     }
 }

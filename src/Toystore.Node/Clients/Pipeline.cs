@@ -24,6 +24,7 @@ internal sealed class Pipeline(
     JobRouter merging,
     CurrentCluster cluster,
     NodeLimits limits,
+    NodeCounters counters,
     TimeProvider time
 ) : IJobRouter
 {
@@ -31,7 +32,6 @@ internal sealed class Pipeline(
     private const int OperationsMax = 1024;
     private const int BytesMax = 1 << 20;
     private const int TimeoutsOfBatch = 2; // for a takeover, and for the next leader's answer
-    private const int TimeoutsAlone = 30; // for a long script, or a large collection to load
 
     private static readonly TimeSpan LastChance = TimeSpan.FromMilliseconds(60); // a search for the leader takes almost so long
     private static readonly Reply NoLeader = Errors.Of(Refusals.NoLeader);
@@ -174,7 +174,7 @@ internal sealed class Pipeline(
 
         if (first.Steps is null)
         {
-            await SendAsync(batch, BatchKind.Alone, batch.Operations.Exists(MayTakeLong) ? TimeoutsAlone : TimeoutsOfBatch);
+            await SendAsync(batch, BatchKind.Alone, batch.Operations.Exists(MayTakeLong) ? BatchTry.TimeoutsMax : TimeoutsOfBatch);
             return;
         }
 
@@ -232,7 +232,9 @@ internal sealed class Pipeline(
         }
 
         unwoken?.Wake();
-        Resume(CollectionsMarshal.AsSpan(batch.Lines));
+
+        // If the replies of one client have filled the answer, the others come first in the next batch.
+        Resume(again is null ? CollectionsMarshal.AsSpan(batch.Lines) : [.. batch.Lines.OrderBy(static line => line.AnsweredAt)]);
     }
 
     // An operation that has waited for a whole timeout already does not get two more.
@@ -300,10 +302,16 @@ internal sealed class Pipeline(
         operation.FollowUp is { } followUp && followUp.Follows(operation.Job, reply) ? followUp.RunAsync(operation.Job, reply) : new(reply);
 
     // An operation on several slots is refused here, and its follow-up may split it.
-    private ValueTask<Reply> MergeAsync(Job job, Reply refusal) =>
-        job is { OnlySlot: { } slot } && job.MayFallBack(cluster.Now) && !RecordCommands.Has(job)
-            ? merging.RunAsync(slot, job with { Client = null, Order = JobOrder.Slot })
-            : new(refusal);
+    private ValueTask<Reply> MergeAsync(Job job, Reply refusal)
+    {
+        if (job.OnlySlot is not { } slot || !job.MayFallBack(cluster.Now) || RecordCommands.Has(job))
+        {
+            return new(refusal);
+        }
+
+        counters.CountFallback();
+        return merging.RunAsync(slot, job with { Client = null, Order = JobOrder.Slot });
+    }
 
     // The operations of one client that are not under way, in order.
     private sealed class Line(ClientState? client)

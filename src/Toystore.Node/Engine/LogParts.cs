@@ -76,10 +76,11 @@ internal sealed class LogParts
             merging,
             basis.Cluster,
             basis.Limits,
+            basis.Counters,
             seams.Time
         );
         Calls = new LogCalls(Pipeline, copies.Positions!, basis.Cluster, seams.Time);
-        Delivery = new OutsideDelivery(copies.Outside!, copies.Replica, Calls, Finder, seams.Time);
+        Delivery = new OutsideDelivery(copies.Outside!, copies.Replica, Calls, Finder, basis.Cluster, seams.Time);
         requests.Router.Ways = new Ways(
             Calls,
             Finder,

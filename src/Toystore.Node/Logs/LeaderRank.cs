@@ -22,13 +22,14 @@ internal sealed class LeaderRank(CurrentCluster cluster, IStore store, KnownSlot
         set => Volatile.Write(ref field, value);
     }
 
+    /// <summary>False while this node stops, checks its clock, or has a disk that hangs or is read-only.</summary>
+    public bool CanLead => !IsStopping && store.Writable is StoreWrite.Done or StoreWrite.Full && clock.State != ClockState.Checking;
+
     /// <summary>The number of voters that would make a better leader than this node. Only for the log's loop.</summary>
     public int Own => Array.IndexOf(Voters, cluster.Now.Self) + (IsFit ? 0 : Voters.Length);
 
     // A node without its copies can lead, but has to ask other owners for every key.
     private bool IsFit => CanLead && known.KnowsFrom(default);
-
-    private bool CanLead => !IsStopping && store.Writable is StoreWrite.Done or StoreWrite.Full && clock.State != ClockState.Checking;
 
     // Those of the home region first, and witnesses last.
     private NodeId[] Voters

@@ -50,6 +50,7 @@ internal sealed class ReplicatedLog(
     private Topology? _topology;
     private Deadline? _alarmAt;
     private TimeSpan _paused; // the time for which the loop could not run
+    private long _busySince;
 
     /// <summary>Raised on the loop when <see cref="Leader"/> has changed.</summary>
     public event Action? LeaderChanged;
@@ -134,7 +135,8 @@ internal sealed class ReplicatedLog(
             return new PeerReply.Failed("the message about the log cannot be read");
         }
 
-        if (_voter is { } voter)
+        // A voter that cannot lead would hand over again at once, perhaps back to the sender.
+        if (_voter is { } voter && (message is not LogMessage.TakeOver || rank.CanLead))
         {
             Post(() => voter.Receive(from, message, Now));
         }
@@ -191,9 +193,9 @@ internal sealed class ReplicatedLog(
         {
             while (true)
             {
-                var began = time.GetTimestamp();
+                _busySince = time.GetTimestamp();
                 var due = TakeTurn(voter);
-                SkipPause(time.GetElapsedTime(began));
+                SkipBusyTime();
                 SetAlarm(alarm, voter, due);
                 await Wakeup.WaitAsync();
                 await SocketLoop.EndOfIteration; // so that all that has arrived shares one entry
@@ -218,6 +220,12 @@ internal sealed class ReplicatedLog(
         }
     }
 
+    private void SkipBusyTime()
+    {
+        SkipPause(time.GetElapsedTime(_busySince));
+        _busySince = time.GetTimestamp();
+    }
+
     private Deadline? TakeTurn(LogVoter voter)
     {
         Deadline? due = null;
@@ -230,6 +238,7 @@ internal sealed class ReplicatedLog(
                 CarryOutEffects(voter);
             }
 
+            SkipBusyTime(); // a replay may have taken long
             voter.Rank = rank.Own;
             voter.Advance(Now);
             CarryOutEffects(voter);

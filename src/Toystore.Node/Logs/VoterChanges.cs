@@ -22,7 +22,10 @@ internal sealed class VoterChanges(
     TimeProvider time
 )
 {
+    private const int PromptHandOvers = 8;
+
     private static readonly TimeSpan BetweenTries = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan BetweenLateTries = TimeSpan.FromSeconds(5); // a better voter may be unable to lead for hours
 
     private Deadline _nextTry;
     private Task _changing = Task.CompletedTask;
@@ -36,12 +39,13 @@ internal sealed class VoterChanges(
             return;
         }
 
-        _nextTry = Deadline.After(BetweenTries, time);
+        _nextTry = Deadline.After(_handOvers < PromptHandOvers ? BetweenTries : BetweenLateTries, time);
         if (rank.Successors().ToList() is { Count: > 0 } successors)
         {
             log.HandOver(successors[_handOvers++ % successors.Count]);
         }
-        else if (_changing.IsCompleted)
+
+        if (_changing.IsCompleted)
         {
             _changing = ChangeAsync(cluster.Now);
         }

@@ -226,7 +226,8 @@ internal sealed class JobRunner(
 
     private JobOutcome Accept(Job job, JobOutcome run, Reads reads)
     {
-        if (job.IsOrdered && !reads.CanBeVoted)
+        // With a log, the client's node decides to merge, and counts that.
+        if (job.IsOrdered && !reads.CanBeVoted && services.Cluster.Now.Electorate is null)
         {
             services.Counters.CountFallback();
         }

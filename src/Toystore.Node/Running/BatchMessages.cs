@@ -20,6 +20,9 @@ namespace Toystore.Node.Running;
 /// <param name="Spare">The last part of the call's time, in which no operation may begin any more.</param>
 internal readonly record struct BatchTry(ulong Sender, long Number, Term Term, long Known, bool IsAlone, TimeSpan Spare)
 {
+    /// <summary>The number of timeouts that a batch alone may take, for a long script or a large collection to load.</summary>
+    public const int TimeoutsMax = 30;
+
     /// <summary>Reads what <see cref="Write"/> has written.</summary>
     public static BatchTry Read(ref ByteReader from) =>
         new(from.U64(), from.Long(), from.Term(), from.Long(), from.Bool(), TimeSpan.FromTicks(from.Long()));

@@ -91,10 +91,10 @@ internal sealed class Cutter(
         var stored = old.Where(each => IsStored(now, each.Part, reports)).Select(static each => each.Start).ToHashSet();
         var remaining = old.Where(each => each.FirstIndex < index && !stored.Contains(each.Start)).ToList();
 
-        // Appending records again must not cost more than the cut frees.
+        // Appending records and replies again must not cost more than the cut frees.
         var freed = entries.Bytes - _bytesAtLastCut + old.Where(each => stored.Contains(each.Start)).Sum(static each => each.Part.Weight);
         backlog.RemainingWeight = old.Where(each => !stored.Contains(each.Start)).Sum(static each => each.Part.Weight);
-        if (remaining.Sum(static each => (long)each.Part.Bytes.Length) > freed)
+        if (remaining.Sum(static each => (long)each.Part.Bytes.Length) + receipts.LoggedBytes > freed)
         {
             _step = new Step.Idle();
             return;
@@ -108,6 +108,7 @@ internal sealed class Cutter(
         var checkpoint = entries.Index;
         entries.AddCheckpoint(receipts, remaining.Select(static each => each.Part));
         _bytesAtLastCut = entries.Bytes;
+        _bytesAtLastTry = entries.Bytes;
         _step = new Step.Committing();
         entries.WhenConfirmed(() => _step = new Step.Cutting(index, end, checkpoint, stored));
     }

@@ -22,6 +22,9 @@ internal sealed class Receipts(TimeProvider time)
     /// <summary>All receipts.</summary>
     public IReadOnlyCollection<BatchReceipt> All => _bySender.Values;
 
+    /// <summary>The length of the replies that a checkpoint repeats, in bytes.</summary>
+    public long LoggedBytes => All.SelectMany(static receipt => receipt.Logged).Sum(static replies => (long)replies.Length);
+
     /// <summary>Returns the receipt of a sender's last batch; null if there is none.</summary>
     public BatchReceipt? Of(ulong sender) => _bySender.GetValueOrDefault(sender);
 

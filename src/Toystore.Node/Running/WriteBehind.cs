@@ -31,7 +31,7 @@ internal sealed class WriteBehind
     private readonly TimeProvider _time;
     private readonly Queue<Dirtied> _young = [];
     private readonly Queue<Dirtied> _old = []; // those with element records, which have outlasted the short interval
-    private readonly List<(long End, Deadline WaitsForAllUntil, TaskCompletionSource Stored)> _flushes = [];
+    private readonly Queue<Flush> _flushes = [];
     private volatile Dictionary<NodeId, RecordStream> _streams = []; // replaced, never changed: a long operation reads it too
     private ClusterSnapshot? _followed;
     private long _announced = -1; // the end of the backlog when its confirmation was last asked for
@@ -101,7 +101,7 @@ internal sealed class WriteBehind
         }
 
         var stored = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _flushes.Add((_backlog.End, Deadline.After(WaitForAll, _time), stored));
+        _flushes.Enqueue(new Flush(_backlog.End, _time.GetTimestamp(), stored));
         _log.Wake();
         return stored.Task;
     }
@@ -162,7 +162,7 @@ internal sealed class WriteBehind
         }
 
         IsBehind = lagging > 0 && lagging + failing > now.Topology.Quorums.Copies - now.Topology.Quorums.Writes;
-        _flushes.RemoveAll(flush => IsStored(now, flush.End, flush.WaitsForAllUntil) && flush.Stored.TrySetResult());
+        EndFlushes(now);
     }
 
     /// <summary>Returns the earlier of two times.</summary>
@@ -213,10 +213,30 @@ internal sealed class WriteBehind
         return dirty is { At: var at } ? new Deadline((at + (long)(interval.TotalSeconds * _time.TimestampFrequency)) / step * step) : null;
     }
 
-    private bool IsStored(ClusterSnapshot now, long end, Deadline waitsForAllUntil)
+    // A flush is not stored before the earlier ones. It is dropped when no operation can be waiting for it any more.
+    private void EndFlushes(ClusterSnapshot now)
     {
+        while (_flushes.TryPeek(out var flush))
+        {
+            if (IsStored(now, flush))
+            {
+                flush.Stored.SetResult();
+            }
+            else if (_time.GetElapsedTime(flush.BeganAt) < BatchTry.TimeoutsMax * _limits.Timeout)
+            {
+                return;
+            }
+
+            _flushes.Dequeue();
+        }
+    }
+
+    private bool IsStored(ClusterSnapshot now, Flush flush)
+    {
+        var end = flush.End;
+        var waitsForAll = _time.GetElapsedTime(flush.BeganAt) < WaitForAll;
         var behind = _streams.Values.Where(stream => stream.Passed < end).ToList();
-        if (_committed < end || (behind.Exists(static stream => stream.IsWorking) && !waitsForAllUntil.HasPassed(_time)))
+        if (_committed < end || (waitsForAll && behind.Exists(static stream => stream.IsWorking)))
         {
             return false;
         }
@@ -245,6 +265,9 @@ internal sealed class WriteBehind
 
         return OwnersNeeded.Of(now, slot, isStrict: true).Missing(counted) > 0;
     }
+
+    // The end of the backlog, and the timestamp, when all slots were sealed.
+    private readonly record struct Flush(long End, long BeganAt, TaskCompletionSource Stored);
 
     // A slot, with its number, the timestamp and the length of the term's entries when it became dirty.
     private readonly record struct Dirtied(DirtySlot Slot, long Number, long At, long EntryBytes);

@@ -8,8 +8,8 @@ public sealed class BenchTests : RealProcessTests
 {
     [Theory]
     [InlineData()]
-    [InlineData("--rate", "200")]
-    [InlineData("--redis")]
+    [InlineData("--rate", "200", Traits = ["Category", "FullCheck"])]
+    [InlineData("--redis", Traits = ["Category", "FullCheck"])]
     public async Task A_bench_run_has_no_errors_and_says_what_it_cost_each_node(params string[] more)
     {
         var cluster = await StartClusterAsync(new ClusterShape(3));

@@ -17,6 +17,7 @@ public sealed class DailyWorkTests : RealProcessTests
     private ILocator Database => Page.GetByRole(AriaRole.Combobox, new() { Name = "Database" });
 
     [Fact]
+    [FullCheck]
     public async Task An_operator_runs_commands_edits_a_hash_and_checks_backlogs_on_a_desktop_and_a_phone()
     {
         var cluster = await StartClusterAsync(new ClusterShape(1) { Durability = "os", IsStandalone = true });

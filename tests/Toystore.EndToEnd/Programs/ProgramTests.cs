@@ -15,7 +15,7 @@ public sealed class ProgramTests : RealProcessTests
 
     [Theory]
     [InlineData(5, true)]
-    [InlineData(3, false)]
+    [InlineData(3, false, Traits = ["Category", "FullCheck"])]
     public async Task Programs_for_redis_go_on_and_lose_nothing_while_a_node_is_killed_and_comes_back(int size, bool isStandalone)
     {
         var cluster = await StartClusterAsync(

@@ -21,7 +21,7 @@ public sealed class PartitionTests : LocalClusterTests
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true)]
+    [InlineData(true, Traits = ["Category", "FullCheck"])]
     public async Task Every_cart_takes_an_item_on_both_sides_and_a_single_owner_answers_only_with_stale_reads(bool hasStaleReads)
     {
         var dev = await StartAsync(hasStaleReads ? [new("TOYSTORE_STALE_READS", "on")] : []);

@@ -19,7 +19,7 @@ public sealed class OneOrderTests : RealProcessTests
     // Five nodes have stand-ins. They refuse, since a busy machine can make a second owner look unreachable, and writes would then merge.
     [Theory]
     [InlineData(3, "merge")]
-    [InlineData(5, "refuse")]
+    [InlineData(5, "refuse", Traits = ["Category", "FullCheck"])]
     public async Task Commands_are_linearizable_while_nodes_die_hang_lose_a_link_and_restart(int nodes, string withoutMajority)
     {
         var cluster = NewCluster(new ClusterShape(nodes) { IsStandalone = true, Policy = "replace" });

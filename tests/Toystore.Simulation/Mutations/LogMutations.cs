@@ -236,5 +236,25 @@ internal static class LogMutations
         {
             From = Bank,
         },
+        new(
+            "log-gets-no-hints",
+            "An owner does not tell the log of versions from outside it.",
+            new Edit(
+                "src/Toystore.Node/Copies/OutsideVersions.cs",
+                "if (!IsOutside(dot, floors[place.Slot]) ||",
+                "if (IsPlanted || !IsOutside(dot, floors[place.Slot]) ||"
+            )
+        )
+        {
+            From = Collections,
+        },
+        new(
+            "log-leads-with-own-log",
+            "A candidate does not copy the best log.",
+            new Edit("src/Toystore.Core/Logs/LogVoter.Electing.cs", "if (_log.Has(target))", "if (IsPlanted || _log.Has(target))")
+        )
+        {
+            From = Bank,
+        },
     ];
 }

@@ -170,6 +170,14 @@ public sealed class SeedTests
     }
 
     // Assert.Null would cut the message short.
+    [Fact]
+    public void A_refilled_owner_need_not_have_a_write_that_is_only_in_the_log() =>
+        AssertPasses(139_501_009, reaches: ["leads the log", "Warning 1320:"]);
+
+    [Fact]
+    public void A_write_that_merges_beside_the_log_is_read_once_its_hint_has_arrived() =>
+        AssertPasses(115_500_017, reaches: ["leads the log"]);
+
     private static void AssertPasses(ulong seed, string[] reaches, int[]? faults = null)
     {
         var failure = Replay.Failure(seed, reaches, faults);

@@ -1,3 +1,4 @@
+using Toystore.Core;
 using Toystore.Core.Logs;
 using Toystore.Tests.Model.Voters;
 
@@ -18,6 +19,16 @@ public sealed class ElectionTests
         var world = new VoterWorld(voters);
         Assert.InRange(world.RunUntil("n1 leads", () => world[1].Leads), TimeSpan.Zero, 0.1 * Second);
         Assert.Equal(1, Elections(world));
+    }
+
+    [Fact]
+    public void A_loss_that_the_host_has_found_is_written_at_once()
+    {
+        var electorate = new Electorate(1, VoterGroup.MajorityOf(new NodeId(1), new NodeId(2), new NodeId(3)));
+        var judged = LogWrite.New with { Term = new Term(1, 5, 1), IsLost = true };
+        var voter = new LogVoter(new NodeId(1), electorate, judged, new LogOptions(), new Random(1), default);
+
+        Assert.True(voter.BeginWrite()?.IsLost);
     }
 
     [Theory]

@@ -77,6 +77,33 @@ public sealed class WaysTests
         });
 
     [Fact]
+    public void The_node_of_the_client_counts_a_command_that_it_merges() => LogWorld.Run(LogWorld.Five, async cluster =>
+        {
+            var cart = cluster.KeyWhere(static owners => owners.Contains(3) && !owners.Contains(4));
+            cluster.Part(3, 4);
+            await cluster.PassAsync(3000);
+
+            Assert.Equal("1", await cluster.CallAsync(4, $"sadd {cart} item"));
+            Assert.Equal(1, cluster.Nodes.Sum(static node => node.Engine.Counters.Fallbacks));
+            Assert.Equal(1, cluster.Nodes[4].Engine.Counters.Fallbacks);
+        });
+
+    [Fact]
+    public void A_client_with_many_large_replies_does_not_keep_another_waiting() =>
+        LogWorld.Run(async cluster =>
+        {
+            await cluster.AskAsync(1, $"hset h f {new string('x', 1 << 20)}");
+            cluster.Link(1, 0).Distance = TimeSpan.FromMilliseconds(10);
+            var reader = cluster.SessionAt(1);
+            var reading = Enumerable.Range(0, 100).Select(_ => reader.CallAsync("hget h f")).ToList();
+
+            var (reply, took) = await cluster.TimeAsync(() => cluster.CallAsync(1, "incr n"));
+            await Task.WhenAll(reading);
+            Assert.Equal("1", reply);
+            Assert.InRange(took, 0, 100);
+        });
+
+    [Fact]
     public void A_command_that_fits_into_no_frame_is_refused_at_once() =>
         LogWorld.Run(async cluster =>
         {

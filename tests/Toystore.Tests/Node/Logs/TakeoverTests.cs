@@ -1,4 +1,5 @@
 using Toystore.Node.Peers.Messages;
+using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
@@ -141,6 +142,36 @@ public sealed class TakeoverTests
             await Task.WhenAll(Enumerable.Range(0, members).Select(cluster.StartAsync));
             await cluster.PassAsync(3000);
             Assert.Equal("2", await cluster.AskAsync(members - 1, "incr n"));
+        });
+
+    [Fact]
+    public void A_leader_does_not_take_its_own_long_turn_for_the_silence_of_its_followers()
+    {
+        Action? inTurn = null;
+        LogWorld.Run(LogWorld.Three with { Seams = seams => seams with { Committed = (_, _) => inTurn?.Invoke() } }, async cluster =>
+        {
+            var term = cluster.NewTry().Term;
+            inTurn = () =>
+            {
+                inTurn = null;
+                cluster.Nodes[0].Clock.StandStill(TimeSpan.FromSeconds(-1));
+            };
+            Assert.Equal("1", await cluster.AskAsync(1, "incr n"));
+            await cluster.PassAsync(2000);
+
+            Assert.Equal(term, cluster.NewTry().Term);
+        });
+    }
+
+    [Fact]
+    public void Two_voters_that_cannot_lead_leave_the_log_to_a_third() => LogWorld.Run(LogWorld.Five, async cluster =>
+        {
+            cluster.Nodes[0].Store.Writable = StoreWrite.Failed;
+            cluster.Nodes[1].Store.Writable = StoreWrite.Failed;
+            await cluster.PassAsync(3000);
+
+            Assert.Equal(2, cluster.Leader());
+            Assert.Equal("1", await cluster.AskAsync(3, "incr n"));
         });
 
     [Fact]

@@ -32,9 +32,9 @@ public sealed class ScaleOutTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(3, Load.Incr, 0.4, 0.2)]
-    [InlineData(9, Load.Incr, 0.14, 0.35)]
+    [InlineData(9, Load.Incr, 0.14, 0.35, Traits = ["Category", "FullCheck"])]
     [InlineData(3, Load.Set, 0.4, 0.2)]
-    [InlineData(9, Load.Set, 0.14, 0.35)]
+    [InlineData(9, Load.Set, 0.14, 0.35, Traits = ["Category", "FullCheck"])]
     public void Requests_for_one_slot_spread_evenly_and_travel_in_batches(int nodes, Load load, double shareMax, double framesMax)
     {
         var counts = Measure(nodes, load, seconds: load == Load.Set ? 2 : 0.3);
