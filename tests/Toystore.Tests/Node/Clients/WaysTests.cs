@@ -94,8 +94,9 @@ public sealed class WaysTests
         {
             await cluster.AskAsync(1, $"hset h f {new string('x', 1 << 20)}");
             cluster.Link(1, 0).Distance = TimeSpan.FromMilliseconds(10);
+            List<Task<string>> reading = [cluster.CallAsync(1, "hlen h"), cluster.CallAsync(1, "hlen h")]; // the rest shares a batch
             var reader = cluster.SessionAt(1);
-            var reading = Enumerable.Range(0, 100).Select(_ => reader.CallAsync("hget h f")).ToList();
+            reading.AddRange(Enumerable.Range(0, 100).Select(_ => reader.CallAsync("hget h f")));
 
             var (reply, took) = await cluster.TimeAsync(() => cluster.CallAsync(1, "incr n"));
             await Task.WhenAll(reading);

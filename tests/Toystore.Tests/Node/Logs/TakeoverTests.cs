@@ -151,6 +151,7 @@ public sealed class TakeoverTests
         LogWorld.Run(LogWorld.Three with { Seams = seams => seams with { Committed = (_, _) => inTurn?.Invoke() } }, async cluster =>
         {
             var term = cluster.NewTry().Term;
+            cluster.Link(2, 0).Distance = TimeSpan.FromMilliseconds(50); // so that no other answer is waiting in that turn
             inTurn = () =>
             {
                 inTurn = null;
