@@ -55,7 +55,11 @@ internal static class VoterChoice
 
         var survivors = present.Groups.Select(group => group with { Members = group.Members.RemoveAll(IsRemoved) }).ToList();
         var voters = survivors[0].Members.IsEmpty ? Wanted(topology, present: []) : survivors[0].Members;
-        var mayLoseEntries = present.Groups.Any(group => group.Members.Count(IsRemoved) >= group.Needed);
+
+        // The former voters have had no election since the last removal, so the removals add up.
+        var mayLoseEntries =
+            present.Voters.Members.Count(IsRemoved) >= present.Voters.Needed
+            || present.Former.Any(group => group.Members.Count(voter => !IsRemoved(voter)) < group.Needed);
         var next = Next(present, voters);
         return next with
         {

@@ -273,7 +273,7 @@ internal sealed class Pipeline(
         operation.GoesAlone = reply is Reply.SendAlone;
         if (reply is Reply.Error { Cause: ErrorCause.Unavailable })
         {
-            operation.Steps = async () => await FollowUpAsync(operation, await MergeAsync(job, reply));
+            operation.Steps = () => FallBackAsync(operation, reply);
             return null;
         }
 
@@ -298,20 +298,25 @@ internal sealed class Pipeline(
         return reply;
     }
 
+    private async ValueTask<Reply> FallBackAsync(Operation operation, Reply refusal)
+    {
+        var reply = await MergeAsync(operation.Job, refusal);
+        if (reply is not Reply.Error { Cause: not (null or ErrorCause.Unknown) })
+        {
+            counters.CountFallback();
+        }
+
+        return await FollowUpAsync(operation, reply);
+    }
+
     private static ValueTask<Reply> FollowUpAsync(Operation operation, Reply reply) =>
         operation.FollowUp is { } followUp && followUp.Follows(operation.Job, reply) ? followUp.RunAsync(operation.Job, reply) : new(reply);
 
     // An operation on several slots is refused here, and its follow-up may split it.
-    private ValueTask<Reply> MergeAsync(Job job, Reply refusal)
-    {
-        if (job.OnlySlot is not { } slot || !job.MayFallBack(cluster.Now) || RecordCommands.Has(job))
-        {
-            return new(refusal);
-        }
-
-        counters.CountFallback();
-        return merging.RunAsync(slot, job with { Client = null, Order = JobOrder.Slot });
-    }
+    private ValueTask<Reply> MergeAsync(Job job, Reply refusal) =>
+        job is { OnlySlot: { } slot } && job.MayFallBack(cluster.Now) && !RecordCommands.Has(job)
+            ? merging.RunAsync(slot, job with { Client = null, Order = JobOrder.Slot })
+            : new(refusal);
 
     // The operations of one client that are not under way, in order.
     private sealed class Line(ClientState? client)

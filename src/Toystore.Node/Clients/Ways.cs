@@ -130,10 +130,14 @@ internal sealed class Ways(
             : await writeRouter.RouteWriteAsync(write);
     }
 
-    public async ValueTask<ListOutcome?> BeforeListingAsync(Deadline deadline) =>
-        await InTimeAsync(RecordCommands.Named(NodeCommands.Flush), deadline) is Reply.Error { Cause: not ErrorCause.Unavailable } error
-            ? new ListOutcome.Unavailable(error.Detail) { IsTransient = true }
-            : null;
+    // The copies lag behind the log, and a page cannot say that it is stale. So only a listing with R = 1 goes on without the log.
+    public async ValueTask<ListOutcome?> BeforeListingAsync(ListOptions options, Deadline deadline) =>
+        await InTimeAsync(RecordCommands.Named(NodeCommands.Flush), deadline) switch
+        {
+            Reply.Error { Cause: ErrorCause.Unavailable } error => options.R == 1 ? null : new ListOutcome.Unavailable(error.Detail),
+            Reply.Error error => new ListOutcome.Unavailable(error.Detail) { IsTransient = true },
+            _ => null,
+        };
 
     // True for a quorum that is no majority, and would not meet that of the log's requests either.
     private static bool IsBelowOverlap(int? asked, int copies, int ofLog) => asked <= copies / 2 && asked + ofLog <= copies;

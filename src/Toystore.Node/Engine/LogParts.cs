@@ -226,7 +226,7 @@ internal sealed class LogParts
             entries,
             behind,
             new Cutter(Log, backlog, entries, behind, receipts, _owners, cluster, seams.Intervals.BetweenCuts, time),
-            new VoterChanges(Log, cluster, _rank, IsRunningAsync, ChangeVotersAsync, time),
+            new VoterChanges(term, Log, cluster, _rank, IsRunningAsync, ChangeVotersAsync, time),
             _basis.Clock
         );
 

@@ -92,15 +92,15 @@ internal sealed class LeaderRank(CurrentCluster cluster, IStore store, KnownSlot
     }
 }
 
-/// <summary>How far a voter can help to elect a leader.</summary>
+/// <summary>The help that a voter can give in electing a leader.</summary>
 internal enum Readiness : byte
 {
-    /// <summary>It has its log or is about to, and can add to it.</summary>
+    /// <summary>The voter has its log or is about to, and can add to it.</summary>
     Ready,
 
-    /// <summary>It has lost its log, so it helps only if all other voters do.</summary>
+    /// <summary>The voter has lost its log, so it helps only if all other voters do.</summary>
     LacksLog,
 
-    /// <summary>It cannot add to its log, or reaches too few voters itself.</summary>
+    /// <summary>The voter cannot add to its log, or reaches too few voters itself.</summary>
     Unable,
 }

@@ -73,7 +73,7 @@ internal sealed class ReplicatedLog(
     /// <summary>The work of this node as the leader; null if it does not lead.</summary>
     public ITenure? Tenure => _tenure;
 
-    /// <summary>How far this node can help to elect a leader.</summary>
+    /// <summary>The help that this node can give in electing a leader.</summary>
     public Readiness Readiness =>
         _voter switch
         {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Toystore.Core;
 using Toystore.Core.Logs;
 using Toystore.Core.Placement;
@@ -7,6 +8,7 @@ using Toystore.Node.Runtime;
 namespace Toystore.Node.Logs;
 
 /// <summary>Keeps the log with the right nodes while this one leads: it changes the voters, and hands over to a better leader.</summary>
+/// <param name="term">The leader's term.</param>
 /// <param name="log">The log.</param>
 /// <param name="cluster">The topology.</param>
 /// <param name="rank">The order of the voters.</param>
@@ -14,6 +16,7 @@ namespace Toystore.Node.Logs;
 /// <param name="changeAsync">Replaces an electorate by another in the topology, unless it has changed meanwhile.</param>
 /// <param name="time">The clock.</param>
 internal sealed class VoterChanges(
+    Term term,
     ReplicatedLog log,
     CurrentCluster cluster,
     LeaderRank rank,
@@ -30,11 +33,18 @@ internal sealed class VoterChanges(
     private Deadline _nextTry;
     private Task _changing = Task.CompletedTask;
     private int _handOvers;
+    private bool _couldLead = true;
 
     /// <summary>Takes the next step, if one is due. To be called once the term has committed an entry.</summary>
     public void Work()
     {
-        if (!_nextTry.HasPassed(time) && !(rank.IsStopping && _handOvers == 0))
+        var canLead = rank.CanLead;
+        if (canLead != _couldLead)
+        {
+            _couldLead = canLead;
+            _handOvers = 0;
+        }
+        else if (!_nextTry.HasPassed(time))
         {
             return;
         }
@@ -53,22 +63,34 @@ internal sealed class VoterChanges(
 
     private async Task ChangeAsync(ClusterSnapshot now)
     {
+        // A later generation may have begun during this turn. It needs its former voters until it has elected a leader.
         var present = now.Topology.Settings.Electorate!;
+        if (present.Generation != term.Generation)
+        {
+            return;
+        }
+
         if (!present.Former.IsEmpty)
         {
             await changeAsync(present, present with { Former = [] });
             return;
         }
 
-        // The election needs a majority of the new voters, so each of them has to be running first.
         var wanted = VoterChoice.Wanted(now.Topology, present.Voters.Members);
-        if (!wanted.SequenceEqual(present.Voters.Members))
+        if (!wanted.SequenceEqual(present.Voters.Members) && await AreReadyAsync(now, wanted))
         {
-            var added = await Task.WhenAll(wanted.Except(present.Voters.Members).Select(isRunningAsync));
-            if (!added.Contains(false))
-            {
-                await changeAsync(present, VoterChoice.Next(present, wanted));
-            }
+            await changeAsync(present, VoterChoice.Next(present, wanted));
         }
+    }
+
+    // The change ends this term, and only a leader could undo it. So the new voters have to be able to elect one, and to commit.
+    private async Task<bool> AreReadyAsync(ClusterSnapshot now, ImmutableArray<NodeId> wanted)
+    {
+        var present = now.Electorate!;
+        var others = wanted.Remove(now.Self);
+        var answers = await Task.WhenAll(others.Select(isRunningAsync));
+        var missing = others.Where((_, index) => !answers[index]).ToList();
+        return missing.TrueForAll(present.Voters.Members.Contains)
+            && wanted.Length - missing.Count >= VoterChoice.Next(present, wanted).CommitQuorum;
     }
 }

@@ -28,5 +28,5 @@ internal interface IWays
     /// <summary>
     /// Waits until the owners have all that the log has. Returns the outcome of the listing if that fails; otherwise null.
     /// </summary>
-    ValueTask<ListOutcome?> BeforeListingAsync(Deadline deadline);
+    ValueTask<ListOutcome?> BeforeListingAsync(ListOptions options, Deadline deadline);
 }

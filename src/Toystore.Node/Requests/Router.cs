@@ -167,7 +167,7 @@ internal sealed class Router(
             var refusal =
                 serving.Doubt is { } whyNotServing ? new ListOutcome.Unavailable(whyNotServing) { IsTransient = true }
                 : Ways is null || isLocal ? null
-                : await Ways.BeforeListingAsync(deadline);
+                : await Ways.BeforeListingAsync(options, deadline);
             var outcome = refusal ?? await lister.ListAsync(current.Now, options, silent: [], deadline, cancellationToken);
             return request.End(outcome);
         }

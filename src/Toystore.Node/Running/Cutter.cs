@@ -87,6 +87,11 @@ internal sealed class Cutter(
     {
         var (index, end, now, _) = reporting;
         var reports = reporting.Reports.Result;
+        foreach (var positions in reports.Values)
+        {
+            SkipUsedNumbers(positions);
+        }
+
         var old = backlog.Sealed.Take(backlog.PlaceOf(end)).ToList();
         var stored = old.Where(each => IsStored(now, each.Part, reports)).Select(static each => each.Start).ToHashSet();
         var remaining = old.Where(each => each.FirstIndex < index && !stored.Contains(each.Start)).ToList();
@@ -98,11 +103,6 @@ internal sealed class Cutter(
         {
             _step = new Step.Idle();
             return;
-        }
-
-        foreach (var positions in reports.Values)
-        {
-            SkipUsedNumbers(positions);
         }
 
         var checkpoint = entries.Index;

@@ -1,4 +1,5 @@
 using Toystore.Commands;
+using Toystore.Node.Blocking;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Routing;
@@ -74,6 +75,33 @@ public sealed class WaysTests
             cluster.Heal();
             await cluster.PassAsync(6 * LogWorld.Settling);
             Assert.Equal("[larger smaller]", await cluster.CallAsync(2, $"smembers {cart}"));
+        });
+
+    [Fact]
+    public void Without_the_log_a_listing_is_refused_unless_it_asks_only_one_owner() =>
+        LogWorld.Run(LogWorld.Three with { R = 1, W = 3 }, async cluster =>
+        {
+            await cluster.AskAsync(1, "set k v");
+            cluster.Part(1);
+            await cluster.PassAsync(3000);
+
+            Assert.IsType<ListOutcome.Unavailable>(await cluster[1].ListAsync());
+            Assert.IsType<ListOutcome.Page>(await cluster[1].ListAsync(new ListOptions { R = 1 }));
+        });
+
+    [Theory]
+    [InlineData(0, "[q x]")]
+    [InlineData(100, "nil")]
+    public void A_client_that_has_closed_its_sending_side_pops_only_what_the_log_had_before(int closedForMs, string expected) =>
+        LogWorld.Run(async cluster =>
+        {
+            await cluster.AskAsync(2, "rpush q x");
+            await cluster.PassAsync(20);
+
+            var closed = new ClosedClient(TimeSpan.FromMilliseconds(closedForMs));
+            var commands = cluster.Nodes[1].Engine.Commands;
+            var reply = await commands.WaitAsync(Asking.WordsOf("blpop q 0"), Task.CompletedTask, findClosed: () => closed);
+            Assert.Equal(expected, Asking.Text(reply));
         });
 
     [Fact]

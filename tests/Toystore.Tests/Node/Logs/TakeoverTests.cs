@@ -1,5 +1,9 @@
+using Toystore.Core.Placement;
+using Toystore.Node.Changes;
+using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
+using Toystore.Tests.Core.Placement;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
@@ -173,6 +177,28 @@ public sealed class TakeoverTests
 
             Assert.Equal(2, cluster.Leader());
             Assert.Equal("1", await cluster.AskAsync(3, "incr n"));
+        });
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    public void The_voters_change_only_if_enough_of_the_next_ones_are_up(int down, bool isChanged) =>
+        LogWorld.Run(LogWorld.Five, async cluster =>
+        {
+            var proposals = new List<string>();
+            cluster.Nodes[0].Engine.Drive(ProposeAsync, removeAfter: null);
+            Enumerable.Range(1, down).ToList().ForEach(cluster.Crash);
+            var leaving = cluster.Nodes[0].Engine.Snapshot.Topology.After(new TopologyChange.Leave(cluster.Nodes[4].Id));
+            cluster.Follow(leaving, 0, 3, 4);
+            await cluster.PassAsync(3000);
+
+            Assert.Equal(isChanged, proposals.Contains("The log's voters are n1, n2, n3."));
+
+            Task<TopologyOutcome> ProposeAsync(string what, Func<Edition, TopologyVerdict> change, CancellationToken cancellationToken)
+            {
+                proposals.Add(what);
+                return new TaskCompletionSource<TopologyOutcome>().Task.WaitAsync(cancellationToken);
+            }
         });
 
     [Fact]
