@@ -143,7 +143,7 @@ internal sealed class CallStream(Stream stream, Action abort) : IThreadPoolWorkI
             }
             catch (Exception) // streams differ in what they throw once they are closed
             {
-                abort();
+                Abort();
             }
 
             Interlocked.Add(ref _unwrittenBytes, -_outgoing.WrittenCount);
@@ -154,6 +154,18 @@ internal sealed class CallStream(Stream stream, Action abort) : IThreadPoolWorkI
 
             _outgoing.ResetWrittenCount();
             sent.SetResult();
+        }
+    }
+
+    private void Abort()
+    {
+        try
+        {
+            abort();
+        }
+        catch (ObjectDisposedException)
+        {
+            // The request that owned the connection has ended meanwhile.
         }
     }
 

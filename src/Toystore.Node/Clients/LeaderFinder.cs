@@ -177,7 +177,7 @@ internal sealed class LeaderFinder : IDisposable
 
             route = _route;
             isQuiet = IsSilentFor(AskAfter);
-            isHopeless = IsSilentFor(2 * _limits.Timeout) || (isQuiet && IsOutOfReach);
+            isHopeless = (IsSilentFor(SilentAfter) && IsSilentFor(2 * _limits.Timeout)) || (isQuiet && IsOutOfReach);
             triesShortcut = route is not null && route.Via != route.Leader.Node && _nextShortcut.HasPassed(_time);
             if (triesShortcut)
             {

@@ -34,6 +34,7 @@ internal sealed class Pipeline(
     private const int TimeoutsOfBatch = 2; // for a takeover, and for the next leader's answer
 
     private static readonly TimeSpan LastChance = TimeSpan.FromMilliseconds(60); // a search for the leader takes almost so long
+    private static readonly TimeSpan AskedTimeMax = TimeSpan.FromSeconds(1); // other clients wait for the batch
     private static readonly Reply NoLeader = Errors.Of(Refusals.NoLeader);
     private static readonly Reply NoMajority = Errors.Of(
         ErrorCause.Unavailable,
@@ -197,7 +198,7 @@ internal sealed class Pipeline(
         var operations = batch.Operations;
         operations.RemoveAll(TryWithdraw);
         var jobs = operations.Select(static operation => operation.Job).ToArray();
-        var deadline = Deadline.After(timeouts * limits.TimeoutOf(batch.Bytes) - DeductionFor(operations), time);
+        var deadline = DeadlineOf(jobs, usual: timeouts * limits.TimeoutOf(batch.Bytes) - DeductionFor(operations));
         var replies = jobs.Length == 0 ? [] : await sender.RunAsync(jobs, kind, deadline);
         var isOutOfReach = replies is null && finder.IsOutOfReach;
         var now = time.GetTimestamp();
@@ -235,6 +236,18 @@ internal sealed class Pipeline(
 
         // If the replies of one client have filled the answer, the others come first in the next batch.
         Resume(again is null ? CollectionsMarshal.AsSpan(batch.Lines) : [.. batch.Lines.OrderBy(static line => line.AnsweredAt)]);
+    }
+
+    // The node's timeout may be too short for a batch's round trips. Requests with longer ones of their own then get more time.
+    private Deadline DeadlineOf(Job[] jobs, TimeSpan usual)
+    {
+        if (usual >= AskedTimeMax || jobs.Length == 0)
+        {
+            return Deadline.After(usual, time);
+        }
+
+        var asked = jobs.Min(job => job.Deadline?.Remaining(time) ?? usual);
+        return Deadline.After(TimeSpan.FromTicks(Math.Clamp(asked.Ticks, usual.Ticks, AskedTimeMax.Ticks)), time);
     }
 
     // An operation that has waited for a whole timeout already does not get two more.

@@ -226,6 +226,16 @@ public sealed class TakeoverTests
         });
 
     [Fact]
+    public void A_request_with_its_own_timeout_is_answered_where_the_nodes_is_too_short() =>
+        LogWorld.Run(LogWorld.Three with { Set = static options => options.Timeout = TimeSpan.FromMilliseconds(30) }, async cluster =>
+        {
+            await cluster.AskAsync(2, "set lww:k v");
+            cluster.Link(2, 0).Distance = cluster.Link(2, 1).Distance = TimeSpan.FromMilliseconds(60);
+
+            Assert.Equal("v", TestCluster.Text(await cluster[2].GetAsync("lww:k", new ReadOptions { Timeout = TimeSpan.FromSeconds(2) })));
+        });
+
+    [Fact]
     public void A_node_that_is_no_voter_follows_a_takeover() => LogWorld.Run(LogWorld.Three with { Members = 4 }, async cluster =>
         {
             Assert.DoesNotContain(cluster.Nodes[3].Id, cluster.Nodes[3].Engine.Snapshot.Electorate!.Voters.Members);
