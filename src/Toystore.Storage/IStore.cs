@@ -225,6 +225,25 @@ internal interface IStoreSnapshot : IDisposable
         RecordVisitor visitor,
         CancellationToken cancellationToken
     ) => (await ScanAsync(first, start, last, recordsMax, bytesMax, cancellationToken)).ShowTo(visitor);
+
+    /// <summary>
+    /// Returns a page of a slot's records whose keys begin with a prefix, in the order of those keys, and after one of them. It ends with
+    /// the record that reaches either limit.
+    /// </summary>
+    /// <exception cref="StoreException">The disk could not be read, or the store had no index of names at the time.</exception>
+    async ValueTask<StorePage> ScanByNameAsync(
+        Slot slot,
+        ReadOnlyMemory<byte> prefix,
+        Key? after,
+        int recordsMax,
+        int bytesMax,
+        CancellationToken cancellationToken
+    )
+    {
+        var all = await this.ScanAsync(StoreArea.Data, slot, default, slot, int.MaxValue, int.MaxValue, cancellationToken);
+        var wanted = all.Records.Where(record => record.Key.Key.Span.StartsWith(prefix.Span) && !(after?.CompareTo(record.Key.Key) >= 0));
+        return StoreScans.PageOf(wanted.OrderBy(static record => record.Key.Key), recordsMax, bytesMax);
+    }
 }
 
 /// <summary>Receives a record. Its bytes are valid only during the call.</summary>

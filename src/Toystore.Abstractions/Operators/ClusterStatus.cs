@@ -51,6 +51,10 @@ public sealed record ClusterStatus(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<CacheStatus>? Caches { get; init; }
 
+    /// <summary>The prefixes of the local keys, with or without regions; null if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? LocalPrefixes { get; init; }
+
     /// <summary>The regions, the ones that vote, and the local prefixes; null in a cluster without regions.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LayoutStatus? Layout { get; init; }

@@ -15,7 +15,7 @@ internal interface IClusterBackup
     /// <summary>Has this node begin a backup to its own place, unless it is making one.</summary>
     Task<BackupState> BeginBackupAsync(CancellationToken cancellationToken);
 
-    /// <summary>Begins, renews or ends snapshots of some slots of a row at their leaders. Needs a cluster with ballots.</summary>
+    /// <summary>Begins, renews or ends the snapshots of a cut; in a cluster with ballots, those of some slots of a row.</summary>
     Task<SnapshotAnswer> SnapshotAsync(SnapshotOrder order, CancellationToken cancellationToken);
 
     /// <summary>Reads the next keys of some slots from all their owners and stand-ins.</summary>
@@ -71,6 +71,9 @@ internal sealed record SlotQuery(int[] Slots, SlotDetail Detail, byte[] Prefix, 
 {
     /// <summary>The snapshots that slots are to be read from. Other slots are read as they are now.</summary>
     public SlotSnapshot[]? Snapshots { get; set; }
+
+    /// <summary>The cut that is to be read; null to read the slots as they are now.</summary>
+    public BackupCut? Cut { get; set; }
 }
 
 /// <summary>Keys of some slots, in the order of the store.</summary>
@@ -99,6 +102,9 @@ internal sealed record PartQuery(byte[] Key, string? After)
 {
     /// <summary>The id of the snapshot that the collection is to be read from; null to read it as it is now.</summary>
     public long? Snapshot { get; set; }
+
+    /// <summary>The cut that is to be read; null to read the collection as it is now.</summary>
+    public BackupCut? Cut { get; set; }
 }
 
 /// <summary>Elements of a collection as one entry; no entry if the key holds no collection any more.</summary>

@@ -25,14 +25,19 @@ internal static class RegionCommand
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
             using var client = shared.Connect(parsed);
-            var layout = (await client.StatusAsync(cancellationToken)).Layout;
+            var status = await client.StatusAsync(cancellationToken);
+            var layout = status.Layout;
             if (parsed.GetValue(shared.Json))
             {
-                await Json.PrintAsync(terminal, layout ?? new LayoutStatus([], [], [], 0));
+                await Json.PrintAsync(terminal, layout ?? new LayoutStatus([], [], status.LocalPrefixes ?? [], 0));
             }
             else if (layout is null)
             {
                 await terminal.Output.WriteLineAsync("The cluster has no regions. `toystore region add NAME` makes it the first one.");
+                if (status.LocalPrefixes is { } prefixes)
+                {
+                    await terminal.Output.WriteLineAsync($"Local prefixes: {Quoted(prefixes)}.");
+                }
             }
             else
             {
@@ -106,7 +111,7 @@ internal static class RegionCommand
         var remove = new Option<bool>("--remove") { Description = "Make the keys global again." };
         var command = new Command(
             "local",
-            "Read and write the keys with a prefix in the client's region, without atomic operations or collections."
+            "Read and write the keys with a prefix without a leader, in the client's region. They have no atomic operations or collections."
         )
         {
             prefix,
@@ -119,11 +124,8 @@ internal static class RegionCommand
             var change = new ClusterChange(parsed.GetValue(remove) ? "global" : "local") { Prefix = parsed.GetValue(prefix) };
 
             // The node would take a misspelt prefix for a repeated order.
-            if (
-                parsed.GetValue(remove)
-                && (await client.StatusAsync(cancellationToken)).Layout is { LocalPrefixes: var known }
-                && !known.Contains(change.Prefix)
-            )
+            var known = parsed.GetValue(remove) ? (await client.StatusAsync(cancellationToken)).LocalPrefixes ?? [] : null;
+            if (known?.Contains(change.Prefix) == false)
             {
                 await terminal.Error.WriteLineAsync($"\"{change.Prefix}\" is not a local prefix. Local prefixes: {Quoted(known)}.");
                 return ExitCode.Failed;

@@ -211,7 +211,7 @@ internal static class ServeCommand
                 "A region that votes in a new cluster, the home first; repeatable. Required with several regions."
             );
             Add(SettingNames.Witness, "NAME", "A region of a new cluster that only breaks ties; repeatable.");
-            Add(SettingNames.LocalPrefix, "PREFIX", "Keys that a new cluster reads and writes in the client's region; repeatable.");
+            Add(SettingNames.LocalPrefix, "PREFIX", "Keys that a new cluster serves without a leader, in the client's region; repeatable.");
         }
 
         public void AddTo(Command command)

@@ -61,13 +61,21 @@ internal static class NodeCommands
     /// <summary><c>toy.sync STAMP RECORDS</c> gives the log containers with versions from outside it.</summary>
     public const string Sync = "toy.sync";
 
-    /// <summary><c>toy.flush</c> returns once W owners have all that the log has.</summary>
+    /// <summary><c>toy.flush SCOPE</c> returns once W owners have all that the log has, or all that it has of caches.</summary>
     public const string Flush = "toy.flush";
 
     /// <summary>
     /// <c>toy.barrier</c> changes the log's stamp, and returns the position that each slot needs to have all that the log has.
     /// </summary>
     public const string Barrier = "toy.barrier";
+
+    /// <summary>
+    /// <c>toy.pause ID</c> has all that the log has written behind, and nothing later for a moment. Returns each slot's last number.
+    /// </summary>
+    public const string Pause = "toy.pause";
+
+    /// <summary><c>toy.resume ID</c> ends that pause. Returns 1 if it has lasted until now.</summary>
+    public const string Resume = "toy.resume";
 
     /// <summary>The length of the longest name of a channel or a pattern, in bytes. Matching takes time that grows with both.</summary>
     public const int ChannelBytesMax = 4096;
@@ -87,8 +95,10 @@ internal static class NodeCommands
                         OfSlot(Receipt, 1),
                         OfSlot(Sync, 3),
                         OfSlot(Values, 2),
-                        OfSlot(Flush, 1),
+                        OfSlot(Flush, 2),
                         OfSlot(Barrier, 1),
+                        OfSlot(Pause, 2),
+                        OfSlot(Resume, 2),
                         Reads(Read, -3, static (_, request) => Errors.Unknown(request)),
                         Atomic(Write, 3, static (_, request) => Errors.Unknown(request)),
                         Atomic(Settle, 2, SettleHead),

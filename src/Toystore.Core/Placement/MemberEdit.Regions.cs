@@ -66,7 +66,7 @@ internal sealed partial class MemberEdit
             _former[former.Id] = former with { Region = region.Name };
         }
 
-        Adopt(new RegionLayout([region], [region.Name], []));
+        Adopt(new RegionLayout([region], [region.Name], Regions.LocalPrefixes));
     }
 
     private void RemoveRegion(string name, bool isLost)
@@ -135,11 +135,8 @@ internal sealed partial class MemberEdit
             Reasons.Add(conflict);
         }
 
-        if (HasRegions())
-        {
-            var prefixes = isLocal ? Regions.LocalPrefixes.Append(prefix) : Regions.LocalPrefixes.Except([prefix]);
-            Adopt(new RegionLayout(Regions.All, Regions.Voting, prefixes));
-        }
+        var prefixes = isLocal ? Regions.LocalPrefixes.Append(prefix) : Regions.LocalPrefixes.Except([prefix]);
+        Adopt(new RegionLayout(Regions.All, Regions.Voting, prefixes));
     }
 
     private bool HasRegions()

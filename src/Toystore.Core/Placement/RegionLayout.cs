@@ -30,7 +30,7 @@ internal sealed class RegionLayout
     /// <summary>The longest local prefix, in bytes of UTF-8.</summary>
     public const int PrefixBytesMax = 256;
 
-    /// <summary>The layout of a cluster without regions.</summary>
+    /// <summary>The layout of a cluster without regions and local prefixes.</summary>
     public static readonly RegionLayout None = new([], [], []);
 
     private const int Witness = 1;
@@ -47,7 +47,7 @@ internal sealed class RegionLayout
         Voting = [.. voting];
         LocalPrefixes = [.. localPrefixes.Distinct().Order(StringComparer.Ordinal)];
         _prefixes = [.. LocalPrefixes.Select(Encoding.UTF8.GetBytes)];
-        IsEmpty = All.Count == 0 && Voting.Count == 0 && _prefixes.Length == 0;
+        IsEmpty = All.Count == 0 && Voting.Count == 0;
     }
 
     /// <summary>The regions, ascending by name.</summary>
@@ -61,11 +61,14 @@ internal sealed class RegionLayout
     /// </summary>
     public IReadOnlyList<string> LocalPrefixes { get; }
 
-    /// <summary>True if the cluster has no regions.</summary>
+    /// <summary>True if the cluster has no regions. It may have local prefixes all the same.</summary>
     public bool IsEmpty { get; }
 
     /// <summary>True if any prefix is local.</summary>
     public bool HasLocalKeys => _prefixes.Length > 0;
+
+    /// <summary>True if there are neither regions nor local prefixes.</summary>
+    public bool IsNone => IsEmpty && !HasLocalKeys;
 
     /// <summary>The name of the region with the leaders and the hub; null without regions.</summary>
     public string? Home => Voting.Count > 0 ? Voting[0] : null;

@@ -7,7 +7,7 @@ internal static class RegionProblems
 {
     public static IEnumerable<string> Of(RegionLayout layout, IReadOnlyCollection<Member> members, Quorums quorums, int level) =>
         layout.IsEmpty
-            ? OfMembers(layout, members)
+            ? [.. OfMembers(layout, members), .. OfPrefixes(layout)]
             : [.. OfCluster(layout, quorums, level), .. OfMembers(layout, members), .. OfVoting(layout, members), .. OfPrefixes(layout)];
 
     /// <summary>Finds regions with too few members to begin voting beside others.</summary>

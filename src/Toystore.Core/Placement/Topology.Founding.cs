@@ -40,7 +40,7 @@ internal sealed partial class Topology
         var owners = RegionAllocator.Allocate(sorted, quorums.Copies, regions, previous: null, Allocator.Allocate);
         return new Topology(
             cluster,
-            regions.IsEmpty ? ClusterLevel.Unraised : new ClusterLevel(ClusterLevel.OfRegions, 1),
+            regions.IsNone ? ClusterLevel.Unraised : new ClusterLevel(ClusterLevel.OfRegions, 1),
             new Epoch(FirstLineage(cluster), 1),
             quorums,
             sorted,

@@ -107,7 +107,7 @@ internal static class TopologyCodec
     private static void WriteSettings(ByteWriter writer, ClusterSettings settings, RegionLayout regions)
     {
         writer.U8((byte)((int)settings.Order + (settings.RedisMode * RedisModeUnit)));
-        var sections = (settings.Caches.IsEmpty ? 0 : WithCaches) | (regions.IsEmpty ? 0 : WithRegions);
+        var sections = (settings.Caches.IsEmpty ? 0 : WithCaches) | (regions.IsNone ? 0 : WithRegions);
         writer.U8((byte)((int)settings.WithoutMajority | sections | (settings.Electorate is null ? 0 : WithLog)));
         if (settings.Electorate is { } electorate)
         {
@@ -119,7 +119,7 @@ internal static class TopologyCodec
             settings.Caches.Write(writer);
         }
 
-        if (!regions.IsEmpty)
+        if (!regions.IsNone)
         {
             regions.Write(writer);
         }

@@ -11,13 +11,19 @@ namespace Toystore.Node.Backup;
 internal sealed class BackupRun
 {
     private const int RowsAtOnce = 3;
+    private const int LostCutsMax = 10; // enough for a rolling restart
+
+    private static readonly TimeSpan BetweenCuts = TimeSpan.FromSeconds(1);
 
     private readonly RetryingCluster _cluster;
     private readonly Archive _archive;
     private readonly BackupManifest _begun;
     private readonly RowNote?[] _rows = new RowNote?[BackupManifest.RowCount];
-    private int _lastClaimedRow = -1;
-    private volatile bool _hasFailed;
+    private readonly RowNote?[] _ofEarlierCuts = new RowNote?[BackupManifest.RowCount];
+    private int _lastClaimedRow;
+    private volatile bool _isPassOver; // true once a row has failed, or needs another cut
+    private long? _firstDoubtAt;
+    private int _lostCuts;
     private long _lastWriteAt;
 
     private BackupRun(RetryingCluster cluster, Archive archive, BackupManifest begun)
@@ -128,15 +134,10 @@ internal sealed class BackupRun
             0,
             8
         );
-        var shared = new RowWriter.Shared(
-            _cluster,
-            _archive,
-            Encoding.UTF8.GetBytes(_begun.Prefix),
-            terms,
-            await _archive.StoredAsync(cancellationToken),
-            HeartbeatAsync
-        );
-        await Task.WhenAll(Enumerable.Range(0, RowsAtOnce).Select(_ => WorkAsync(shared, cancellationToken)));
+        while (!await TryWriteRowsAsync(terms, cancellationToken))
+        {
+            await Task.Delay(BetweenCuts, _cluster.Time, cancellationToken);
+        }
 
         // Retention protects a run's packs only while the run's files exist. If they are gone, the run was finished elsewhere or removed.
         if (!(await _archive.RunsAsync(cancellationToken)).Exists(run => run.Id == Id))
@@ -170,11 +171,31 @@ internal sealed class BackupRun
         return null;
     }
 
+    // All rows are read from one cut. Those of an earlier cut are the base, so only what has changed since is read again.
+    private async Task<bool> TryWriteRowsAsync(string terms, CancellationToken cancellationToken)
+    {
+        var stored = await _archive.StoredAsync(cancellationToken);
+        var cut = await RunCut.TakeAsync(_cluster, cancellationToken);
+        for (var row = 0; cut is not null && row < _rows.Length; row++)
+        {
+            _ofEarlierCuts[row] = _rows[row] ?? _ofEarlierCuts[row];
+            _rows[row] = null;
+        }
+
+        _lastClaimedRow = -1;
+        _isPassOver = false;
+        var shared = new RowWriter.Shared(_cluster, _archive, Encoding.UTF8.GetBytes(_begun.Prefix), terms, stored, HeartbeatAsync, cut);
+        await Task.WhenAll(Enumerable.Range(0, RowsAtOnce).Select(_ => WorkAsync(shared, cancellationToken)));
+        await (cut?.EndAsync(cancellationToken) ?? Task.CompletedTask);
+        _lostCuts += cut is { HasLostSnapshot: true } ? 1 : 0;
+        return !_isPassOver;
+    }
+
     private async Task WorkAsync(RowWriter.Shared shared, CancellationToken cancellationToken)
     {
         try
         {
-            while (!_hasFailed)
+            while (!_isPassOver)
             {
                 var row = Interlocked.Increment(ref _lastClaimedRow);
                 if (row >= _rows.Length)
@@ -184,18 +205,38 @@ internal sealed class BackupRun
 
                 if (_rows[row] is null)
                 {
-                    var note = await new RowWriter(shared, row).WriteAsync(_begun.Rows.ElementAtOrDefault(row), cancellationToken);
-                    await _archive.WriteAsync(Archive.RunFile(Id, row), note, BackupJson.Default.RowNote, cancellationToken);
-                    _rows[row] = note;
-                    _lastWriteAt = _cluster.Time.GetTimestamp();
+                    await WriteRowAsync(shared, row, cancellationToken);
                 }
             }
         }
         catch
         {
-            _hasFailed = true;
+            _isPassOver = true;
             throw;
         }
+    }
+
+    private async Task WriteRowAsync(RowWriter.Shared shared, int row, CancellationToken cancellationToken)
+    {
+        var earlier = _ofEarlierCuts[row];
+        var note = await new RowWriter(shared, row).WriteAsync(earlier ?? _begun.Rows.ElementAtOrDefault(row), cancellationToken);
+        if (note.Doubts.Length > 0 && shared.Cut is { } cut && IsWorthAnotherCut(cut))
+        {
+            _isPassOver = true;
+            return;
+        }
+
+        note = note with { BytesWritten = note.BytesWritten + (earlier?.BytesWritten ?? 0) };
+        await _archive.WriteAsync(Archive.RunFile(Id, row), note, BackupJson.Default.RowNote, cancellationToken);
+        _rows[row] = note;
+        _lastWriteAt = _cluster.Time.GetTimestamp();
+    }
+
+    // Members that were away at the cut may return within the timeout. One that has restarted since is probably back already.
+    private bool IsWorthAnotherCut(RunCut cut)
+    {
+        _firstDoubtAt ??= _cluster.Time.GetTimestamp();
+        return _cluster.Time.GetElapsedTime(_firstDoubtAt.Value) < _cluster.WaitTimeout || (cut.HasLostSnapshot && _lostCuts < LostCutsMax);
     }
 
     // Writes a file to show that the run is alive, so that no other node resumes it.

@@ -3,6 +3,7 @@ using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Healing;
+using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Rounds;
 using Toystore.Node.Routing;
@@ -20,6 +21,8 @@ internal sealed class ClusterBackup(
     ServingState serving,
     TimeProvider time,
     SlotSurvey survey,
+    CutTaker? cuts,
+    CutReader cutReader,
     KeyRestorer restorer,
     CommandRouter commands
 ) : IClusterBackup
@@ -72,6 +75,11 @@ internal sealed class ClusterBackup(
             );
         }
 
+        if (cuts is not null || order.Snapshots.Length == 0)
+        {
+            return new SnapshotAnswer([], []) { Cut = order.Snapshots.Length == 0 ? await RunAsync(order) : null };
+        }
+
         var asked = order.Snapshots;
         var empty = Array.Empty<int>();
         if (order.Step == SnapshotStep.Begin)
@@ -92,7 +100,9 @@ internal sealed class ClusterBackup(
     {
         RequireReady();
         var bytes = BytesAtOnce;
-        var page = await survey.ReadAsync(query, bytes, cancellationToken);
+        var page = query.Cut is { } cut
+            ? await cutReader.ReadAsync(cut, query, bytes)
+            : await survey.ReadAsync(query, bytes, cancellationToken);
 
         // A full page is charged in full even if it has few entries, since it may consist of deleted or expired records.
         await SpendAsync(
@@ -106,7 +116,7 @@ internal sealed class ClusterBackup(
     public async Task<PartPage> ReadPartAsync(PartQuery query, CancellationToken cancellationToken)
     {
         RequireReady();
-        var page = await PartReader.ReadAsync(commands, query);
+        var page = query.Cut is { } cut ? await cutReader.ReadPartAsync(cut, query) : await PartReader.ReadAsync(commands, query);
         if (query.Snapshot is { } id)
         {
             page = await PartReader.FromSnapshotAsync(commands, query, id, page);
@@ -161,6 +171,16 @@ internal sealed class ClusterBackup(
         }
 
         return answer;
+    }
+
+    private async Task<BackupCut?> RunAsync(SnapshotOrder order)
+    {
+        if (cuts is not null && order.Cut is { } cut)
+        {
+            await cuts.TellAsync(cut, order.Step == SnapshotStep.Keep ? CutStep.Keep : CutStep.Drop);
+        }
+
+        return cuts is not null && order is { Step: SnapshotStep.Begin, Cut: null } ? await cuts.TakeAsync() : null;
     }
 
     // Returns null if the step has failed.

@@ -36,11 +36,14 @@ internal sealed class KeyRestorer(
     QuorumWriteCallServices quorumWriteCallServices,
     NodeLimits limits,
     TimeProvider time,
-    Routing.CommandRouter commands
+    Routing.CommandRouter commands,
+    IWays? ways
 )
 {
     // The low bits of an actor's generation, which tell processes apart. The others are those of the restore's id.
     private const ulong ProcessBits = (1 << 24) - 1;
+
+    private const string NoLeader = "The leader has not answered.";
 
     private readonly Lock _lock = new(); // guards _lastReading
     private HybridTime _lastReading;
@@ -111,6 +114,18 @@ internal sealed class KeyRestorer(
         if (reading.Container is not { } held)
         {
             return await AskForRetryAsync(reading.Newer, deadline, $"Too few owners of a key answered. {reading.Detail}");
+        }
+
+        if (cluster.IsLogged(key))
+        {
+            // An earlier try may have reached only the owners, and a client's last write only the log.
+            var isSynced = !OutsideVersions.AreIn(held) || await ways!.TrySyncAsync(cluster, key, deadline);
+            if (!isSynced || await ways!.ReadLoggedAsync(key, deadline) is not { } logged)
+            {
+                return (Restored.Again, NoLeader);
+            }
+
+            held = held.Merge(logged);
         }
 
         var now = UnixTime.From(time.GetUtcNow());
@@ -290,9 +305,12 @@ internal sealed class KeyRestorer(
         }
 
         _ = NextReadings(0, written.TooLow); // the next try is above that mark
-        return written.State == WriteState.Done
-            ? (outcome, null)
-            : await AskForRetryAsync(written.Newer, deadline, $"Too few owners of a key stored it. {written.Detail}");
+        if (written.State != WriteState.Done)
+        {
+            return await AskForRetryAsync(written.Newer, deadline, $"Too few owners of a key stored it. {written.Detail}");
+        }
+
+        return !cluster.IsLogged(key) || await ways!.TrySyncAsync(cluster, key, deadline) ? (outcome, null) : (Restored.Again, NoLeader);
     }
 
     private async Task<(Restored, string?)> AddAsync(RestoreBatch batch, BackupEntry entry, Restored outcome)

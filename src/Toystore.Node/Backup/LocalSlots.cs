@@ -8,11 +8,30 @@ using Toystore.Storage;
 
 namespace Toystore.Node.Backup;
 
-/// <summary>Reads this node's copies or hints of some slots, as its part of a <see cref="SlotSurvey"/>.</summary>
-internal sealed class LocalSlots(CurrentCluster current, IStore store, Replica replica, HintStore hintStore, SlotFloors floors)
+/// <summary>Reads this node's copies or hints of some slots, as they are now or were at a cut: its part of a survey.</summary>
+internal sealed class LocalSlots(
+    CurrentCluster current,
+    IStore store,
+    Replica replica,
+    HintStore hintStore,
+    SlotKnowledge knowledge,
+    HeldCuts cuts
+)
 {
     private const int RecordsMax = 16 << 10;
     private const int BytesMax = 4 << 20;
+
+    private delegate ValueTask<StorePage> Scan(
+        StorePlace first,
+        ScanStart start,
+        StorePlace last,
+        int recordsMax,
+        int bytesMax,
+        CancellationToken cancellationToken
+    );
+
+    /// <summary>The snapshots of cuts.</summary>
+    public HeldCuts Cuts => cuts;
 
     /// <summary>
     /// Answers a scan under the given topology. Returns <see cref="PeerReply.StaleEpoch"/> if the topology has changed by the end of the
@@ -24,16 +43,19 @@ internal sealed class LocalSlots(CurrentCluster current, IStore store, Replica r
         CancellationToken cancellationToken
     )
     {
-        if (!floors.IsLoaded || !hintStore.IsLoaded)
+        if (!knowledge.IsLoaded || !hintStore.IsLoaded)
         {
             return new PeerReply.Failed("it has not read its disk yet");
         }
 
         try
         {
-            var reply = await (
-                request.OfHints ? ReadHintsAsync(request, cancellationToken) : ReadCopiesAsync(cluster, request, cancellationToken)
-            );
+            var known = request.OfHints ? [] : knowledge.Before(cluster, request.Slots);
+            var targets = hintStore.Tallies().Select(static tally => tally.Target);
+            var records = request.OfHints
+                ? await ReadHintsAsync(store.ScanAsync, targets, request, cancellationToken)
+                : await ReadCopiesAsync(store.ScanAsync, cluster, request, cancellationToken);
+            var reply = new PeerReply.Slots(knowledge.After(known), records);
             return current.Now.Epoch == cluster.Epoch ? reply : new PeerReply.StaleEpoch(current.Now.Epoch);
         }
         catch (Exception problem) when (problem is StoreException or ObjectDisposedException)
@@ -42,53 +64,93 @@ internal sealed class LocalSlots(CurrentCluster current, IStore store, Replica r
         }
     }
 
-    // Read the floors before the records: only then does a floor prove that a missing older write was deleted or replaced.
-    private async Task<PeerReply> ReadCopiesAsync(
+    /// <summary>Answers a scan from the snapshots of its cut.</summary>
+    public async ValueTask<PeerReply> AnswerFromCutAsync(PeerRequest.ScanSlots request, CancellationToken cancellationToken)
+    {
+        if (cuts.Use(request.Cut) is not { Copies: { } copies } cut)
+        {
+            return new PeerReply.Failed("it has no snapshots of that cut");
+        }
+
+        try
+        {
+            if (request.OfHints)
+            {
+                return new PeerReply.Slots([], await ReadHintsAsync(cut.Hints.ScanAsync, cut.Targets, request, cancellationToken));
+            }
+
+            var records = request.Collection is { } collection
+                ? await ReadCollectionAsync(copies, collection, request, cancellationToken)
+                : await ReadCopiesAsync(copies.ScanAsync, cut.Cluster, request, cancellationToken);
+            return new PeerReply.Slots([.. request.Slots.Where(cut.Known.ContainsKey).Select(slot => cut.Known[slot])], records);
+        }
+        catch (Exception problem) when (problem is StoreException or ObjectDisposedException)
+        {
+            return new PeerReply.Failed(problem.Message);
+        }
+    }
+
+    private async Task<PeerReply.Keys> ReadCopiesAsync(
+        Scan scan,
         ClusterSnapshot cluster,
         PeerRequest.ScanSlots request,
         CancellationToken cancellationToken
     )
     {
-        var owned = request.Slots.Where(slot => cluster.Whole.PositionToRead(slot) >= 0).ToList();
-        var known = owned.Where(HasAllDataOf).Select(slot => new KnownSlot(slot, floors[slot], RootOf(slot))).ToList();
+        var owned = request.Slots.Where(slot => request.Detail != SlotDetail.Hashes && cluster.Whole.PositionToRead(slot) >= 0).ToList();
         var found = new List<HeldKey>();
-        ScanPosition? covered = null;
-        if (request.Detail != SlotDetail.Hashes)
-        {
-            covered = await ScanAsync(request, owned, static slot => new StorePlace(StoreArea.Data, slot), Take, cancellationToken);
-        }
+        var covered = await ScanAsync(scan, request, owned, static slot => new StorePlace(StoreArea.Data, slot), Take, cancellationToken);
+        return new PeerReply.Keys(found, covered);
 
-        // Report no root for a slot with a damaged record. The Merkle tree counts that record as absent, so the root could match a backup
-        // from before the record was written.
-        var sound = replica.Known?.KnownOf(new SlotSet(owned));
-        known = known.ConvertAll(slot => sound?.Contains(slot.Slot) == false ? slot with { Root = null } : slot);
-
-        // Check again, since a slot may have become incomplete during the scan.
-        return new PeerReply.Slots(known.FindAll(slot => HasAllDataOf(slot.Slot)), new PeerReply.Keys(found, covered));
-
-        void Take(StoreRecord record)
-        {
-            var held = replica.Decode(record);
-            found.Add(new HeldKey(record.Key.Key, Trimmed(request, held.Container), held.Unknowing));
-        }
+        void Take(StoreRecord record) => found.Add(Decode(request, record));
     }
 
-    private async Task<PeerReply> ReadHintsAsync(PeerRequest.ScanSlots request, CancellationToken cancellationToken)
+    private async Task<PeerReply.Keys> ReadCollectionAsync(
+        IStoreSnapshot copies,
+        Key collection,
+        PeerRequest.ScanSlots request,
+        CancellationToken cancellationToken
+    )
+    {
+        var slot = Slot.Of(collection);
+        var bytesMax = Math.Clamp(request.BytesMax, 1, BytesMax);
+        var head = request.After is null ? await copies.ScanByNameAsync(slot, collection.Memory, null, 1, 1, cancellationToken) : default;
+        var page = await copies.ScanByNameAsync(
+            slot,
+            ElementKeys.PrefixOf(collection),
+            request.After,
+            RecordsMax,
+            bytesMax,
+            cancellationToken
+        );
+        var records = (head?.Records ?? []).Where(record => record.Key.Key == collection).Concat(page.Records);
+        return new PeerReply.Keys(
+            [.. records.Select(record => Decode(request, record))],
+            page.Complete ? null : new ScanPosition(slot, page.Records[^1].Key.Key)
+        );
+    }
+
+    private static async Task<PeerReply.Keys> ReadHintsAsync(
+        Scan scan,
+        IEnumerable<NodeId> targets,
+        PeerRequest.ScanSlots request,
+        CancellationToken cancellationToken
+    )
     {
         var found = new List<HeldKey>();
         var covered = new List<ScanPosition>();
-        foreach (var target in hintStore.Tallies().Select(static tally => tally.Target))
+        foreach (var target in targets)
         {
-            if (await ScanAsync(request, [.. request.Slots], slot => StorePlace.Hints(target, slot), Take, cancellationToken) is { } end)
+            if (
+                await ScanAsync(scan, request, [.. request.Slots], slot => StorePlace.Hints(target, slot), Take, cancellationToken) is
+                { } end
+            )
             {
                 covered.Add(end);
             }
         }
 
-        return new PeerReply.Slots(
-            [],
-            new PeerReply.Keys(found, covered.Count == 0 ? null : covered.MinBy(static end => StorePosition.Of(end.Key)))
-        );
+        return new PeerReply.Keys(found, covered.Count == 0 ? null : covered.MinBy(static end => StorePosition.Of(end.Key)));
 
         void Take(StoreRecord record) =>
             found.Add(
@@ -99,7 +161,8 @@ internal sealed class LocalSlots(CurrentCluster current, IStore store, Replica r
     }
 
     // Slots that follow each other are read as one range. Returns the last record that was looked at, unless none is left.
-    private async Task<ScanPosition?> ScanAsync(
+    private static async Task<ScanPosition?> ScanAsync(
+        Scan scan,
         PeerRequest.ScanSlots request,
         List<Slot> slots,
         Func<Slot, StorePlace> placeOf,
@@ -116,11 +179,11 @@ internal sealed class LocalSlots(CurrentCluster current, IStore store, Replica r
             }
 
             var after = request.After is { } key && Slot.Of(key) == slots[first] ? request.After : null;
-            var page = await store.ScanAsync(placeOf(slots[first]), after, placeOf(slots[last]), RecordsMax, bytesLeft, cancellationToken);
+            var page = await scan(placeOf(slots[first]), after, placeOf(slots[last]), RecordsMax, bytesLeft, cancellationToken);
             foreach (var record in page.Records)
             {
                 bytesLeft -= record.Bytes.Length + record.Key.Key.Length;
-                if (request.Prefix.IsEmpty || Databases.NameOf(ClientKeyOf(record.Key.Key).Span).StartsWith(request.Prefix.Span))
+                if (IsWanted(request, record.Key.Key))
                 {
                     take(record);
                 }
@@ -135,17 +198,25 @@ internal sealed class LocalSlots(CurrentCluster current, IStore store, Replica r
         return null;
     }
 
+    private static bool IsWanted(PeerRequest.ScanSlots request, Key record) =>
+        request.Collection is { } collection
+            ? ClientKeyOf(record) == collection
+            : request.Prefix.IsEmpty || Databases.NameOf(ClientKeyOf(record).Span).StartsWith(request.Prefix.Span);
+
     private static Key ClientKeyOf(Key record) => ElementKeys.TryGetCollection(record, out var collection) ? collection : record;
 
-    // Collections are read through their leaders, so the bytes of their records need not travel.
-    private static Container Trimmed(PeerRequest.ScanSlots request, Container container) =>
-        request.Detail == SlotDetail.Values
-        && !container.Has(ValueKind.Element)
-        && container.Siblings is not [{ Kind: ValueKind.Collection }]
+    // Element records are read again with their collection, so their bytes need not travel with the slot. Without a cut, nor do heads.
+    private static Container Trimmed(PeerRequest.ScanSlots request, Container container)
+    {
+        var isReadAgain = container.Has(ValueKind.Element) || (request.Cut == 0 && container.Siblings is [{ Kind: ValueKind.Collection }]);
+        return request.Collection is not null || (request.Detail == SlotDetail.Values && !isReadAgain)
             ? container
             : container.WithoutValues();
+    }
 
-    private bool HasAllDataOf(Slot slot) => (replica.Known?.Knows(slot) ?? true) && !floors.IsLost(slot);
-
-    private ulong? RootOf(Slot slot) => store.Trees.TryReadRoot(slot, out var root) ? root : null;
+    private HeldKey Decode(PeerRequest.ScanSlots request, StoreRecord record)
+    {
+        var held = replica.Decode(record);
+        return new HeldKey(record.Key.Key, Trimmed(request, held.Container), held.Unknowing);
+    }
 }

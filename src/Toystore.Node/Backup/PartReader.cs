@@ -9,19 +9,22 @@ namespace Toystore.Node.Backup;
 /// <summary>Reads a collection from the cluster in the form that backups store.</summary>
 internal static class PartReader
 {
+    /// <summary>Returns the key of a query.</summary>
+    /// <exception cref="BackupException">The query is invalid.</exception>
+    public static Key KeyOf(PartQuery query)
+    {
+        var invalid = Key.TryCreate(query.Key, out var key)
+            ? RequestRules.Check(key) ?? ElementRules.Check(new ElementReadOptions { After = query.After, IsRaw = true })
+            : "That is not a valid key.";
+        return invalid is null ? key : throw new BackupException(invalid);
+    }
+
     /// <summary>Reads a page with a strict quorum; if that fails, from the owners that answer, and marks it as in doubt.</summary>
     /// <exception cref="BackupException">The query is invalid, or the collection cannot be read now.</exception>
     public static async Task<PartPage> ReadAsync(CommandRouter commands, PartQuery query)
     {
         var options = new ElementReadOptions { After = query.After, IsRaw = true };
-        var invalid = Key.TryCreate(query.Key, out var key)
-            ? RequestRules.Check(key) ?? ElementRules.Check(options)
-            : "That is not a valid key.";
-        if (invalid is not null)
-        {
-            throw new BackupException(invalid);
-        }
-
+        var key = KeyOf(query);
         var reply = await commands.ReadUncountedAsync(ElementCommands.ToRead(key, options, isStrict: true));
         string? doubt = null;
         if (reply is Reply.Error { Cause: ErrorCause.Unavailable })
@@ -37,7 +40,7 @@ internal static class PartReader
                 : throw new BackupException($"A collection cannot be read: {error.Text}") { IsTransient = true };
         }
 
-        return PageOf(key, query, reply, doubt);
+        return PageOf(key, query.After, reply, doubt);
     }
 
     /// <summary>
@@ -56,11 +59,12 @@ internal static class PartReader
             {
                 IsTransient = true,
             },
-            var reply => PageOf(key, query, reply, doubt: null),
+            var reply => PageOf(key, query.After, reply, doubt: null),
         };
     }
 
-    private static PartPage PageOf(Key key, PartQuery query, Reply reply, string? doubt)
+    /// <summary>Returns the page in a reply to the question for the elements after a cursor.</summary>
+    public static PartPage PageOf(Key key, string? after, Reply reply, string? doubt)
     {
         if (ElementCommands.PageOf(reply, isRaw: true) is not { } page)
         {
@@ -70,7 +74,7 @@ internal static class PartReader
         var entry = new BackupEntry(
             key,
             [],
-            new CollectionPart(page.Type, page.ExpiresAt, page.Elements, query.After is null, page.Next is null)
+            new CollectionPart(page.Type, page.ExpiresAt, page.Elements, after is null, page.Next is null)
         );
         return new PartPage(page.Next, doubt) { Entries = [entry] };
     }

@@ -30,7 +30,13 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
         var reusable = ReusableOf(basis);
         _packs.Offer(basis, reusable);
         var left = await ChangedSlotsAsync(earlier?.Terms == shared.Terms ? basis : BackupRow.Empty, reusable, cancellationToken);
-        for (var pass = 0; left.Length > 0; pass++)
+        if (shared.Cut is not null)
+        {
+            Array.ForEach(left, slot => _writers[slot - _first] = new SlotWriter(slot - _first, _packs));
+            await ReadAsync(left, cancellationToken);
+        }
+
+        for (var pass = 0; shared.Cut is null && left.Length > 0; pass++)
         {
             // A slot without a snapshot is read twice to confirm that it has not changed. That second read needs no pause; retries do.
             var needsNoPause =
@@ -108,7 +114,7 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
             return all;
         }
 
-        var query = new SlotQuery(asked, SlotDetail.Hashes, [], null);
+        var query = new SlotQuery(asked, SlotDetail.Hashes, [], null) { Cut = shared.Cut?.Cut };
         var page = await shared.Cluster.AskAsync(its => its.ReadSlotsAsync(query, cancellationToken), cancellationToken);
         return
         [
@@ -140,7 +146,7 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
 
     private async Task ReadAsync(int[] slots, CancellationToken cancellationToken)
     {
-        var query = new SlotQuery(slots, SlotDetail.Values, shared.Prefix, null) { Snapshots = _snapshots.Held };
+        var query = new SlotQuery(slots, SlotDetail.Values, shared.Prefix, null) { Snapshots = _snapshots.Held, Cut = shared.Cut?.Cut };
         await foreach (var page in shared.Cluster.PagesAsync(query, cancellationToken))
         {
             await Task.Yield(); // leaves the thread that has read the answer to its sockets
@@ -150,6 +156,7 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
                 if (state.HasLostSnapshot)
                 {
                     _snapshots.NoteLost(state.Slot);
+                    shared.Cut?.HasLostSnapshot = true;
                 }
             }
 
@@ -195,7 +202,7 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
     private async Task BeatAsync(CancellationToken cancellationToken)
     {
         await shared.BeatAsync(cancellationToken);
-        await _snapshots.KeepAsync(cancellationToken);
+        await (shared.Cut?.KeepAsync(cancellationToken) ?? _snapshots.KeepAsync(cancellationToken));
     }
 
     private async ValueTask AddCollectionAsync(SlotWriter slot, BackupEntry entry, PartPage page, CancellationToken cancellationToken)
@@ -239,12 +246,17 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
         if (page.HasLostSnapshot)
         {
             _snapshots.NoteLost(Slot.Of(entry.Key).Index);
+            shared.Cut?.HasLostSnapshot = true;
         }
     }
 
     private Task<PartPage> ReadPartAsync(BackupEntry entry, string? after, CancellationToken cancellationToken)
     {
-        var query = new PartQuery(entry.Key.Span.ToArray(), after) { Snapshot = _snapshots.IdOf(Slot.Of(entry.Key).Index) };
+        var query = new PartQuery(entry.Key.Span.ToArray(), after)
+        {
+            Snapshot = _snapshots.IdOf(Slot.Of(entry.Key).Index),
+            Cut = shared.Cut?.Cut,
+        };
         return shared.Cluster.AskAsync(its => its.ReadPartAsync(query, cancellationToken), cancellationToken);
     }
 
@@ -255,13 +267,15 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
     /// <param name="Terms">The hash of the prefix and the policies.</param>
     /// <param name="Stored">The length of each file of a pack that is there, and is not known to be damaged.</param>
     /// <param name="BeatAsync">The function that says at the place that the run goes on.</param>
+    /// <param name="Cut">The cut that the rows are read from; null in a cluster with ballots.</param>
     public sealed record Shared(
         RetryingCluster Cluster,
         Archive Archive,
         byte[] Prefix,
         string Terms,
         Dictionary<string, long> Stored,
-        Func<CancellationToken, Task> BeatAsync
+        Func<CancellationToken, Task> BeatAsync,
+        RunCut? Cut
     )
     {
         private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);

@@ -23,7 +23,8 @@ internal sealed class SlotSurvey(
     TopologyLearner learner,
     TimeProvider time,
     LocalSlots local,
-    CommandRouter commands
+    CommandRouter commands,
+    IWays? ways
 )
 {
     private const int BytesOfAllMax = 8 << 20;
@@ -36,11 +37,17 @@ internal sealed class SlotSurvey(
     /// <exception cref="BackupException">The question is invalid, or the members do not settle on one topology in time.</exception>
     public async Task<SlotPage> ReadAsync(SlotQuery query, double bytes, CancellationToken cancellationToken)
     {
+        // Without the log, the keys that it has not written behind are missing. A restore then leaves them alone.
+        if (ways is not null && query.After is null && !current.Now.IsLocal(query.Prefix))
+        {
+            await ways.TryFlushAsync(FlushScope.All, Deadline.After(WaitTimeout, time));
+        }
+
         for (var deadline = Deadline.After(WaitTimeout, time); !deadline.HasPassed(time); )
         {
             var cluster = current.Now;
             var members = cluster.MembersOf(cluster.ViewsOf(query.Prefix));
-            var request = RequestOf(query, Math.Max(BytesOfOneMin, (int)Math.Min(BytesOfAllMax, bytes) / Math.Max(1, members.Count)));
+            var request = RequestOf(query, bytes, members.Count);
             var hints = await Task.WhenAll(members.Select(member => AskAsync(cluster, member, request, cancellationToken)));
             var copies = await Task.WhenAll(
                 members.Select(
@@ -85,8 +92,11 @@ internal sealed class SlotSurvey(
         );
     }
 
-    private static PeerRequest.ScanSlots RequestOf(SlotQuery query, int bytesMax)
+    /// <summary>Returns the first request to each of some members, which together send about so many bytes.</summary>
+    /// <exception cref="BackupException">The question is invalid.</exception>
+    public static PeerRequest.ScanSlots RequestOf(SlotQuery query, double bytes, int members)
     {
+        var bytesMax = Math.Max(BytesOfOneMin, (int)Math.Min(BytesOfAllMax, bytes) / Math.Max(1, members));
         var row = query.Slots.FirstOrDefault() / SlotSet.RowLength;
         var after = default(Key);
         return

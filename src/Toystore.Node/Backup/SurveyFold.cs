@@ -4,6 +4,7 @@ using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
+using Toystore.Node.Collections;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Rounds;
@@ -33,6 +34,9 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
     [
         .. answers.Where(static answer => answer.Copies is not PeerReply.Slots).Select(static answer => answer.Member),
     ];
+
+    /// <summary>The list that gets the merged records in the place of entries; null for entries.</summary>
+    public List<(Key Key, Container Container)>? Merged { get; init; }
 
     /// <summary>The last key that all members have reached; null if they have read all slots.</summary>
     public StorePosition? End { get; } =
@@ -105,6 +109,12 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
             .Select(view => (Quorums: view.Ring.QuorumsOf(slot), Lacking: LackingIn(view.Ring, slot, knowers)))
             .MinBy(static group => group.Quorums.Writes - group.Lacking.Length);
         var doubt = lacking.Length < quorums.Writes ? null : $"{string.Join(", ", lacking)} did not answer, or had lost their copies";
+        var needsLog = request.Cut != 0 && _views[0].View != OwnerView.Local;
+        var current = Array.FindAll(knowers, static knower => !knower.Knows.IsBehind);
+        if (needsLog && current.Length == 0)
+        {
+            doubt ??= "the leader was out of reach, or no owner had its last writes";
+        }
 
         // Collections are read from the voters, unless the prefix is local and has none.
         var ring = _views[0].Ring;
@@ -141,7 +151,8 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
             var image = records[count - 1].IsImage ? records[count - 1].Held.Container : null;
             var copies = records[..(image is null ? count : count - 1)];
             var (merged, damaged) = Merge(knowers, copies);
-            var mayBeMissed = image is null && IsOfCollection(copies) && HoldersOf(voters, copies, merged) < strictWrites;
+            var mayBeMissed =
+                request.Cut == 0 && image is null && IsOfCollection(copies) && HoldersOf(voters, copies, merged) < strictWrites;
 
             // Drop the hash if the backup may lack this version of the record. Otherwise later backups would skip the slot as soon as all
             // owners have that version.
@@ -150,7 +161,7 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
             // A slot keeps its first doubt.
             if (doubt is null)
             {
-                if (lacking.Length + damaged >= quorums.Writes)
+                if (lacking.Length + damaged >= quorums.Writes || (needsLog && damaged > 0 && !IsSoundAtAny(current, copies)))
                 {
                     doubt = "a record is damaged, and too few other members have answered";
                 }
@@ -224,6 +235,17 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
         return Container.Absent(knower.Knows.Floor);
     }
 
+    private static bool IsSoundAtAny(Knower[] knowers, ReadOnlySpan<Record> copies)
+    {
+        var isSound = false;
+        foreach (var knower in knowers)
+        {
+            isSound |= ContainerOf(knower, copies) is not null;
+        }
+
+        return isSound;
+    }
+
     private static bool IsOfCollection(ReadOnlySpan<Record> copies)
     {
         var isOfCollection = ElementKeys.Has(copies[0].At.Key.Span);
@@ -261,9 +283,17 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
 
     private void AddEntry(Key key, Container merged)
     {
+        Merged?.Add((key, merged));
         var policy = cluster.Topology.PolicyFor(key);
-        if (ElementKeys.Has(key.Span) || Presentation.Values(merged, policy, now) is not [_, ..] shown)
+        if (Merged is not null || ElementKeys.Has(key.Span) || Presentation.Values(merged, policy, now) is not [_, ..] shown)
         {
+            return;
+        }
+
+        // Most collections are small, and need no second read.
+        if (request is { Cut: not 0, Detail: SlotDetail.Values } && CollectionHead.Of(merged, now) is { HasRecords: false })
+        {
+            _entries.AddRange(CutCollection.EntryOf(key, merged, now) is { } entry ? [entry] : []);
             return;
         }
 

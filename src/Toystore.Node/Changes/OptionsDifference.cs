@@ -46,7 +46,7 @@ internal static class OptionsDifference
         }
 
         found.AddRange(options.Policies.ConflictsWith(inForce.Regions));
-        if (!options.Regions.IsEmpty)
+        if (!options.Regions.IsNone)
         {
             Add("The list of voting regions", string.Join(", ", options.Regions.Voting), string.Join(", ", inForce.Regions.Voting));
             Add("The list of witnesses", Witnesses(options.Regions), Witnesses(inForce.Regions));

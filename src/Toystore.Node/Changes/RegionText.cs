@@ -50,6 +50,8 @@ internal static class RegionText
             "remove-region" => $"The voters will be in {string.Join(", ", next.Regions.Voting)}."
                 + (change.Lost ? "" : " Stop its nodes when `toystore region status` no longer lists it."),
             "voters" => $"The home is {next.Regions.Home}. `toystore region status` shows the progress.",
+            "local" when next.Regions.IsEmpty => "They never wait for a leader. Atomic operations and collections are refused for them.",
+            "global" when next.Regions.IsEmpty => "The leader serves them.",
             "local" => "Each region reads and writes them by itself. Atomic operations and collections are refused for them.",
             "global" => "The voters serve them.",
             _ => null,

@@ -38,7 +38,7 @@ internal sealed class LogCalls(Pipeline pipeline, Positions positions, CurrentCl
     /// <summary>Waits until this node's copies have all that the log has now. Returns the slots in which they do not get there.</summary>
     public async Task<SlotSet> PassBarrierAsync(CancellationToken cancellationToken)
     {
-        if (NumbersIn(await RunAsync(RecordCommands.Named(NodeCommands.Barrier))) is not { } needed)
+        if (NumbersIn(await RunAsync(RecordCommands.Barrier())) is not { } needed)
         {
             return SlotSet.All();
         }

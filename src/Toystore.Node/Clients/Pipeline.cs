@@ -29,6 +29,8 @@ internal sealed class Pipeline(
 ) : IJobRouter
 {
     private const int SharedBatchesMax = 2; // one is filled at the leader while the other is synced
+    private const int FullBatchesMax = 4;
+    private const int OperationsOfFullBatch = 200; // so many make the cost of a batch's messages and syncs small
     private const int OperationsMax = 1024;
     private const int BytesMax = 1 << 20;
     private const int TimeoutsOfBatch = 2; // for a takeover, and for the next leader's answer
@@ -120,7 +122,7 @@ internal sealed class Pipeline(
                 }
             }
 
-            beginsBatch = _ready.Count > 0 && _sharedBatches < SharedBatchesMax;
+            beginsBatch = MayBeginBatch(others: _sharedBatches);
             _sharedBatches += beginsBatch ? 1 : 0;
         }
 
@@ -131,6 +133,18 @@ internal sealed class Pipeline(
         }
     }
 
+    // Deep pipelines get more batches. In one large batch, this node, the leader and the disks would only take turns. Requires the lock.
+    private bool MayBeginBatch(int others)
+    {
+        if (others < SharedBatchesMax)
+        {
+            return _ready.Count > 0;
+        }
+
+        return others < FullBatchesMax
+            && _ready.Take(OperationsOfFullBatch).Sum(static line => line.Waiting.Count) >= OperationsOfFullBatch;
+    }
+
     private async Unawaited SendSharedAsync()
     {
         while (true)
@@ -139,7 +153,8 @@ internal sealed class Pipeline(
             var batch = new OutgoingOperations();
             lock (_lock)
             {
-                while (!batch.IsFull && _ready.TryDequeue(out var line))
+                var mayBegin = MayBeginBatch(others: _sharedBatches - 1);
+                while (mayBegin && !batch.IsFull && batch.Operations.Count < OperationsOfFullBatch && _ready.TryDequeue(out var line))
                 {
                     batch.TakeFrom(line);
                 }

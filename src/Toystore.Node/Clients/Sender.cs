@@ -58,7 +58,7 @@ internal sealed class Sender(LeaderFinder finder, BatchService service, NodeRand
 
                 var named = new BatchTry(lane.Id, lane.LastNumber, route.Leader.Term, known, kind != BatchKind.Shared, spare);
                 var answer = await TryAsync(route, named, jobs, kind, isFirst: tries == 0, deadline);
-                if (answer is BatchAnswer.Ran(var replies, _) && replies.Length == jobs.Length)
+                if (answer is BatchAnswer.Ran ran && Footprint.Extract(jobs, ran.Replies) is { } replies && replies.Length == jobs.Length)
                 {
                     return replies;
                 }

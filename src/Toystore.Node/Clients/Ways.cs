@@ -96,6 +96,17 @@ internal sealed class Ways(
     public async ValueTask<ReadOnlyMemory<byte>> GetAsync(ReadOnlyMemory<byte> keys, Deadline deadline) =>
         (await InTimeAsync(RecordCommands.Values(keys), deadline) as Reply.Bulk)?.Bytes ?? default;
 
+    public async ValueTask<Container?> ReadLoggedAsync(Key key, Deadline deadline) =>
+        await InTimeAsync(RecordCommands.Read(key, log.Stamp, seen: null), deadline) is Reply.Bulk(var bytes)
+            ? RecordCommands.ContainerOf(bytes)
+            : null;
+
+    public async ValueTask<bool> TrySyncAsync(ClusterSnapshot cluster, Key key, Deadline deadline) =>
+        await SyncAsync(cluster, key, cluster.Ring.QuorumsOf(Slot.Of(key)).Strict.Writes, isStrict: true, deadline) is not Reply.Error;
+
+    public async ValueTask<bool> TryFlushAsync(FlushScope scope, Deadline deadline) =>
+        await InTimeAsync(RecordCommands.Flush(scope), deadline) is not Reply.Error;
+
     public async ValueTask<WriteAttempt> WriteAsync(RoutedWrite write)
     {
         var (cluster, slot, key, value, options, deadline) = write;
@@ -132,7 +143,7 @@ internal sealed class Ways(
 
     // The copies lag behind the log, and a page cannot say that it is stale. So only a listing with R = 1 goes on without the log.
     public async ValueTask<ListOutcome?> BeforeListingAsync(ListOptions options, Deadline deadline) =>
-        await InTimeAsync(RecordCommands.Named(NodeCommands.Flush), deadline) switch
+        await InTimeAsync(RecordCommands.Flush(FlushScope.All), deadline) switch
         {
             Reply.Error { Cause: ErrorCause.Unavailable } error => options.R == 1 ? null : new ListOutcome.Unavailable(error.Detail),
             Reply.Error error => new ListOutcome.Unavailable(error.Detail) { IsTransient = true },
@@ -261,12 +272,30 @@ internal sealed class Ways(
             return attempt;
         }
 
+        return
+            await SyncAsync(cluster, key, w, isStrict: needsLog, deadline) is Reply.Error error
+            && (needsLog || error.Cause != ErrorCause.Unavailable)
+            ? new WriteOutcome.Unknown(w, done.Copies, $"The owners have stored it, but the leader may not have it yet. {error.Detail}")
+            : attempt;
+    }
+
+    // Gives the log a write that `w` owners have.
+    private async ValueTask<Reply> SyncAsync(ClusterSnapshot cluster, Key key, int w, bool isStrict, Deadline deadline)
+    {
         // So many owners that one of them has the write, or what has replaced it.
-        var covering = Math.Clamp(quorums.Copies - w + 1, 1, quorums.Copies);
+        var slot = Slot.Of(key);
+        var copies = cluster.Ring.QuorumsOf(slot).Copies;
+        var covering = Math.Clamp(copies - w + 1, 1, copies);
         while (true)
         {
             var stamp = log.Stamp;
-            var reading = await ReadOwnersAsync(cluster, key, covering, sloppy: !needsLog, deadline);
+            var reading = await ReadOwnersAsync(cluster, key, covering, sloppy: !isStrict, deadline);
+            if (reading.Container is null && !isStrict && covering > 1 && reach.LacksReaders(cluster, slot, covering))
+            {
+                covering--; // the owners that are out of reach have not taken it either
+                continue;
+            }
+
             var reply = reading.Container switch
             {
                 null => Errors.Of(
@@ -276,18 +305,9 @@ internal sealed class Ways(
                 { LastWrite: null } => Reply.Ok,
                 var container => await InTimeAsync(RecordCommands.Sync(stamp, [(key, container)]), deadline),
             };
-            if (reply is Reply.Error error && (needsLog || error.Cause != ErrorCause.Unavailable))
-            {
-                return new WriteOutcome.Unknown(
-                    w,
-                    done.Copies,
-                    $"The owners have stored it, but the leader may not have it yet. {error.Detail}"
-                );
-            }
-
             if (reply is not Reply.Integer)
             {
-                return attempt;
+                return reply;
             }
         }
     }

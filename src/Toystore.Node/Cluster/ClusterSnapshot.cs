@@ -16,7 +16,7 @@ namespace Toystore.Node.Cluster;
 internal sealed class ClusterSnapshot
 {
     private readonly ulong[] _owned; // one bit per slot: 2 KiB, which stay in the processor's cache, unlike the ring
-    private readonly ClusterSnapshot? _local; // these three are set only in the voters' view of a cluster with regions
+    private readonly ClusterSnapshot? _local; // these three are set only in the voters' view, and only if they differ from it
     private readonly ClusterSnapshot? _fallback;
     private readonly ClusterSnapshot? _whole;
     private readonly Lazy<bool> _hasOneOwnerSet;
@@ -25,10 +25,14 @@ internal sealed class ClusterSnapshot
     public ClusterSnapshot(NodeId self, Topology topology, Ring ring)
         : this(self, topology, ring.Voters, OwnerView.Voters, voters: null)
     {
-        if (!topology.Regions.IsEmpty)
+        if (!topology.Regions.IsNone)
         {
             _local = new ClusterSnapshot(self, topology, ring.OfRegion(Region), OwnerView.Local, this);
-            _fallback = new ClusterSnapshot(self, topology, _local.Ring, OwnerView.Fallback, this);
+        }
+
+        if (!topology.Regions.IsEmpty)
+        {
+            _fallback = new ClusterSnapshot(self, topology, Local.Ring, OwnerView.Fallback, this);
             _whole = new ClusterSnapshot(self, topology, ring.Whole, OwnerView.Whole, this);
         }
     }
@@ -69,7 +73,7 @@ internal sealed class ClusterSnapshot
     /// <summary>The view for global keys, ballots and rounds.</summary>
     public ClusterSnapshot Voters { get; }
 
-    /// <summary>The view for local keys: the owners in this node's region.</summary>
+    /// <summary>The view for local keys: the owners in this node's region, or all without regions.</summary>
     public ClusterSnapshot Local => Voters._local ?? this;
 
     /// <summary>The view for global keys whose voters are out of reach: the owners in this node's region.</summary>
@@ -108,7 +112,7 @@ internal sealed class ClusterSnapshot
     /// node would use.
     /// </summary>
     public ClusterSnapshot ForClientOf(NodeId node, Key key, bool fallsBack) =>
-        Region is null ? this : For(key, fallsBack, Topology.RegionOf(node));
+        Region is null ? For(key) : For(key, fallsBack, Topology.RegionOf(node));
 
     /// <summary>Returns the view of a newer topology in which a request goes on. Its key may have become local or global.</summary>
     public ClusterSnapshot ContinueIn(ClusterSnapshot newer, Key key) =>
@@ -128,6 +132,9 @@ internal sealed class ClusterSnapshot
 
     /// <summary>True if a key has a local prefix.</summary>
     public bool IsLocal(ReadOnlySpan<byte> key) => Topology.Regions.HasLocalKeys && Topology.Regions.LocalPrefixOf(key) is not null;
+
+    /// <summary>True if the log has the writes of a key before its copies do.</summary>
+    public bool IsLogged(Key key) => HasLog && !IsLocal(key.Span);
 
     /// <summary>Returns a view of this topology.</summary>
     public ClusterSnapshot In(OwnerView view) =>

@@ -47,6 +47,9 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
     /// <summary>Returns the actor of the writes that the leader of a term makes. No node has the id 0.</summary>
     public static ActorId ActorOf(Term term) => new(default, term.Nonce);
 
+    /// <summary>True for a write of any leader of the log.</summary>
+    public static bool IsOfLog(Dot dot) => dot.Actor.Node == default;
+
     /// <summary>True if a container has a version that the log may lack. The log has all below the floor.</summary>
     public static bool AreIn(Container container)
     {
@@ -137,9 +140,23 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
         }
     }
 
+    /// <summary>Has all slots scanned again if a prefix has stopped being local, since the log has none of its writes.</summary>
+    public void Follow(RegionLayout before, RegionLayout now)
+    {
+        if (before.LocalPrefixes.Except(now.LocalPrefixes).Any())
+        {
+            lock (_lock)
+            {
+                _overflowed.UnionWith(SlotSet.All());
+            }
+
+            Arrived?.Invoke();
+        }
+    }
+
     /// <summary>True if a container has a write of the log that the copies may lack. They have all below the floor.</summary>
     public static bool MayLagIn(Container container) =>
-        container.Siblings.ToArray().Any(version => version.Dot.Actor.Node == default && version.Dot.Time > container.Context.Floor);
+        container.Siblings.ToArray().Any(version => IsOfLog(version.Dot) && version.Dot.Time > container.Context.Floor);
 
     /// <summary>Notes that the log's leader is within reach, so that whatever was written so far may have a successor there.</summary>
     public void NoteLogInReach() => Volatile.Write(ref _inReachAt, mint.Now.Milliseconds);
@@ -197,7 +214,7 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
         }
     }
 
-    private static bool IsOutside(Dot dot, HybridTime floor) => dot.Actor.Node != default && dot.Time > floor;
+    private static bool IsOutside(Dot dot, HybridTime floor) => !IsOfLog(dot) && dot.Time > floor;
 
     /// <summary>A record with versions that the log may lack.</summary>
     /// <param name="Key">The key of the record.</param>

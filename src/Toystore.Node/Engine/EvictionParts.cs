@@ -22,6 +22,7 @@ internal sealed class EvictionParts
             Survey,
             fields,
             jobs.Commands,
+            requests.Router.Ways,
             basis.Seams.Log
         );
         parts.Replica.Applied += Caches.NoteApplied;

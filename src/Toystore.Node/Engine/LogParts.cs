@@ -180,25 +180,17 @@ internal sealed class LogParts
             cluster
         );
         var planner = new EffectPlanner(term, _copies.Mint, collections, _copies.Floors, cluster, seams.Packing, random);
-        var announcer = new Announcer(_waiters, _leader.Streams, _leader.Publisher);
-        var workspace = new Workspace(NewKeyspace(), keys, loader, planner, entries, announcer);
+        var announcer = new Announcer(_waiters, _leader.Streams, _leader.Publisher, entries, cluster);
+        var workspace = new Workspace(NewKeyspace(), keys, loader, planner, announcer, _leader.NoteCacheUse);
         var execution = new Execution(cluster, _basis.Counters, _leader.Refused);
         var longRuns = new LongRuns(Log, NewKeyspace(), workspace, execution, planner, seams.RunAside);
-        var writes = new ConditionalWrites(
-            keys,
-            planner,
-            entries,
-            announcer,
-            _requests.WriteCoordinator,
-            _requests.CounterWrites,
-            cluster,
-            limits
-        );
+        var writes = new ConditionalWrites(keys, planner, announcer, _requests.WriteCoordinator, _requests.CounterWrites, cluster, limits);
         var runner = new Runner(
             Log,
             workspace,
             new CommandRunner(Log, workspace, execution, longRuns, behind, _leader.JobQueriesServices, seams.OpenBytesMax, random, time),
             new RecordRunner(
+                _basis.Self,
                 workspace,
                 keys,
                 loader,
@@ -225,6 +217,7 @@ internal sealed class LogParts
             loader,
             entries,
             behind,
+            announcer,
             new Cutter(Log, backlog, entries, behind, receipts, _owners, cluster, seams.Intervals.BetweenCuts, time),
             new VoterChanges(term, Log, cluster, _rank, IsRunningAsync, ChangeVotersAsync, time),
             _basis.Clock

@@ -57,7 +57,7 @@ internal sealed class OperatorParts
         Memory = new NodeMemory(basis.Self, seams.Events, Samples, seams.Time);
         Keys = membership is null ? null : new ClusterKeys(basis.Self, () => cluster.Now.Topology, membership.Keys);
         View = new ClusterView(() => cluster.Now, peers, membership, Status, healing.Repairs, jobs.Commands, eviction.Caches, seams.Time);
-        Inspection = new ClusterInspection(() => cluster.Now, copies.Replica, Memory, peers, seams.Time);
+        Inspection = new ClusterInspection(() => cluster.Now, copies.Replica, Memory, peers, requests.Router.Ways, seams.Time);
         if (seams.Meter is { } meter)
         {
             StoreMetrics.Publish(meter, seams.Store, () => _fitness.HasSlowDisk);

@@ -203,6 +203,8 @@ internal sealed partial class PeerService(
             PeerRequest.ScanKeys or PeerRequest.ScanNames => call.Epoch == snapshot.Epoch
                 ? requests.Scanner.ScanAsync(snapshot, call.Request, call.Deadline, cancellationToken)
                 : new ValueTask<PeerReply>(new PeerReply.StaleEpoch(snapshot.Epoch)),
+            PeerRequest.OfCut step => slots.Cuts.AnswerAsync(call.Epoch, step),
+            PeerRequest.ScanSlots { Cut: not 0 } scan => slots.AnswerFromCutAsync(scan, cancellationToken),
             PeerRequest.ScanSlots scan => call.Epoch == snapshot.Epoch
                 ? slots.AnswerAsync(snapshot, scan, cancellationToken)
                 : new ValueTask<PeerReply>(new PeerReply.StaleEpoch(snapshot.Epoch)),

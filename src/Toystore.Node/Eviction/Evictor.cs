@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Cluster;
+using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 using Toystore.Node.Watching;
 using Toystore.Storage;
@@ -23,6 +24,7 @@ internal sealed class Evictor(
     CacheSurvey survey,
     ExpiredFields fields,
     ICommandRunner commands,
+    IWays? ways,
     ILogger logger
 ) : BackgroundLoop
 {
@@ -162,6 +164,7 @@ internal sealed class Evictor(
 
         Tidy(set);
         var measured = Array.ConvertAll(set.All, static cache => cache.Gate.BeginSurvey());
+        await FlushAsync(set, measured);
         await _scanner.AdvanceAsync(set, Stopping);
         if (await survey.RunAsync(set, Stopping) is not { } answers || caches.Now != set || Stopping.IsCancellationRequested)
         {
@@ -199,6 +202,19 @@ internal sealed class Evictor(
         }
 
         return over.Length > 0 ? Turn.Failed : Turn.Idle;
+    }
+
+    // A survey counts the copies. It must find this node's writes there, and a key that was just written must not look old. It goes on
+    // without the log too, since writes then go straight to the copies.
+    private async Task FlushAsync(CacheSet set, long[] measured)
+    {
+        if (
+            ways is not null
+            && (Array.Exists(measured, static bytes => bytes > 0) || Array.Exists(set.All, static cache => cache.Excess > 0))
+        )
+        {
+            await ways.TryFlushAsync(FlushScope.Caches, Deadline.After(limits.Timeout, time));
+        }
     }
 
     private bool IsStuckFor(Cache cache, TimeSpan span) => cache.StuckSince is { } since && time.GetElapsedTime(since) >= span;

@@ -60,7 +60,7 @@ internal sealed class OlderDiskGate(
     private static bool ReliesOnDisk(PeerRequest request) =>
         request switch
         {
-            PeerRequest.Votes or PeerRequest.HoldKey => true,
+            PeerRequest.Votes or PeerRequest.HoldKey or PeerRequest.OfCut => true,
             PeerRequest.ReadContainer or PeerRequest.ReadDigest or PeerRequest.ReadValue or PeerRequest.ReadLast => true,
             PeerRequest.ScanElements or PeerRequest.ScanKeys or PeerRequest.ScanNames or PeerRequest.ScanSlots => true,
             PeerRequest.Many many => many.Each.Any(ReliesOnDisk),

@@ -183,11 +183,6 @@ internal static class OptionsReader
             problems.Add($"Members must all have a region if one has; {without.Id} has none.");
         }
 
-        if (names.Length == 0 && options.LocalPrefixes.Count > 0)
-        {
-            problems.Add("LocalPrefixes needs regions: give each member one.");
-        }
-
         CheckNames(nameof(options.VotingRegions), options.VotingRegions);
         CheckNames(nameof(options.Witnesses), options.Witnesses);
         return new RegionLayout(

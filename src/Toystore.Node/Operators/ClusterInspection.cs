@@ -8,13 +8,20 @@ using Toystore.Node.Collections;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Operators;
 
 /// <summary>Gathers events, samples and copies from all members, for operators.</summary>
-internal sealed class ClusterInspection(Func<ClusterSnapshot> cluster, Replica replica, NodeMemory memory, IPeers peers, TimeProvider time)
-    : IClusterInspection
+internal sealed class ClusterInspection(
+    Func<ClusterSnapshot> cluster,
+    Replica replica,
+    NodeMemory memory,
+    IPeers peers,
+    IWays? ways,
+    TimeProvider time
+) : IClusterInspection
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(1);
 
@@ -32,6 +39,12 @@ internal sealed class ClusterInspection(Func<ClusterSnapshot> cluster, Replica r
     /// <summary>Returns the copy of each owner in every region, in order of preference. Nothing is merged or repaired.</summary>
     public async ValueTask<CopiesReport> CopiesAsync(Key key, CancellationToken cancellationToken = default)
     {
+        // Somebody who looks at a key after writing it expects to find the write.
+        if (cluster().IsLogged(key))
+        {
+            await ways!.TryFlushAsync(FlushScope.All, Deadline.After(WaitTimeout, time));
+        }
+
         var snapshot = cluster().Whole;
         var slot = Slot.Of(key);
         var deadline = Deadline.After(WaitTimeout, time);

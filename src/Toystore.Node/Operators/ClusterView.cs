@@ -67,6 +67,7 @@ internal sealed class ClusterView(
             Level = snapshot.Topology.Level.Number,
             Settings = snapshot.AwaitsRaise ? null : ClusterSetting.Describe(snapshot.Topology.Settings),
             Caches = caches.Status(),
+            LocalPrefixes = snapshot.Topology.Regions is { HasLocalKeys: true } layout ? layout.LocalPrefixes : null,
             Layout = onlyNear ? null : LayoutReport.Of(snapshot.Topology, members),
             Upgrade = upgrade,
             Warnings = MemberSettings.Warnings(members) is { Count: > 0 } warnings ? warnings : null,

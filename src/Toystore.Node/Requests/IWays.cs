@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Runtime;
 
@@ -22,6 +23,15 @@ internal interface IWays
     /// <summary>Returns the leader's reply to <see cref="GatheredGets"/>; empty if there is none in time.</summary>
     ValueTask<ReadOnlyMemory<byte>> GetAsync(ReadOnlyMemory<byte> keys, Deadline deadline);
 
+    /// <summary>Returns the log's container of a key; null if there is no answer in time.</summary>
+    ValueTask<Container?> ReadLoggedAsync(Key key, Deadline deadline);
+
+    /// <summary>Gives the log what a strict write quorum of a key has. Returns false if there is no answer in time.</summary>
+    ValueTask<bool> TrySyncAsync(ClusterSnapshot cluster, Key key, Deadline deadline);
+
+    /// <summary>Waits until the owners have the log's writes. Returns false if there is no answer in time.</summary>
+    ValueTask<bool> TryFlushAsync(FlushScope scope, Deadline deadline);
+
     /// <summary>Writes, deletes or updates a key.</summary>
     ValueTask<WriteAttempt> WriteAsync(RoutedWrite write);
 
@@ -29,4 +39,14 @@ internal interface IWays
     /// Waits until the owners have all that the log has. Returns the outcome of the listing if that fails; otherwise null.
     /// </summary>
     ValueTask<ListOutcome?> BeforeListingAsync(ListOptions options, Deadline deadline);
+}
+
+/// <summary>The writes that a flush brings to the owners.</summary>
+internal enum FlushScope
+{
+    /// <summary>All writes.</summary>
+    All,
+
+    /// <summary>Those of marked caches. The keys of a job queue beside them go on replacing each other in memory.</summary>
+    Caches,
 }

@@ -20,7 +20,7 @@ internal sealed class FootprintWrites(Keyspace keys)
         foreach (var (key, changes) in changed.OfType<StoredKey>().CountBy(static key => key))
         {
             job.Footprint?.Changed[key.Key] = null;
-            if (job.Footprint is { } footprint && changes == key.Changes && !HasJustExpired(key))
+            if (job.Footprint is { } footprint && changes == key.Changes && !HasJustExpired(key, keys.Now))
             {
                 _soleWriters[key.Key] = footprint;
             }
@@ -46,11 +46,10 @@ internal sealed class FootprintWrites(Keyspace keys)
         }
     }
 
-    // True if the write of a key may hide the expiry of its value, or of some fields.
-    private bool HasJustExpired(StoredKey key)
+    /// <summary>True if the write of a key may hide the expiry of its value, or of some fields.</summary>
+    public static bool HasJustExpired(StoredKey key, DateTimeOffset now)
     {
         var end = key.Record.LastWrite?.ExpiresAt;
-        return key.Found.Collection is { ExpiredCount: > 0 }
-            || (end <= UnixTime.From(keys.Now) && end > UnixTime.From(keys.Now - ExpiryNoticeTime));
+        return key.Found.Collection is { ExpiredCount: > 0 } || (end <= UnixTime.From(now) && end > UnixTime.From(now - ExpiryNoticeTime));
     }
 }

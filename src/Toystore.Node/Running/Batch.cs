@@ -66,6 +66,7 @@ internal sealed class Batch(Job[] jobs, bool isAlone, BatchReceipt receipt)
     {
         SetReply(index, reply);
         _unlogged.Add(index);
+        jobs[index].Footprint?.IsKnown = reply is not (Reply.Skipped or Reply.Error { Cause: not null });
         if (hasChanged)
         {
             (_hasChanged ??= new bool[jobs.Length])[index] = true;
@@ -148,7 +149,7 @@ internal sealed class Batch(Job[] jobs, bool isAlone, BatchReceipt receipt)
     public void Add(Completion<BatchAnswer> waiting) => _tries.Add(waiting);
 
     /// <summary>Answers the tries that wait, once all that the operations have done and seen is confirmed.</summary>
-    public void Answer(long commit) => Answer(new BatchAnswer.Ran(_replies!, commit));
+    public void Answer(long commit) => Answer(new BatchAnswer.Ran([.. Footprint.Append(jobs, _replies!)], commit));
 
     /// <summary>Answers the tries that wait.</summary>
     public void Answer(BatchAnswer answer)

@@ -251,7 +251,8 @@ internal sealed class CommandRunner(
             if (query is Query.MoreKeys or Query.AllKeys or Query.Counts or Query.UpToDate)
             {
                 workspace.Flush();
-                await behind.FlushAsync();
+                behind.SealAll();
+                await behind.WhenStoredAsync();
             }
 
             await Task.Yield();

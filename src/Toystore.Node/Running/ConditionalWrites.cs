@@ -17,7 +17,6 @@ namespace Toystore.Node.Running;
 internal sealed class ConditionalWrites(
     HotKeys keys,
     EffectPlanner planner,
-    EntryWriter entries,
     Announcer announcer,
     WriteCoordinator coordinator,
     CounterWrites counters,
@@ -106,6 +105,7 @@ internal sealed class ConditionalWrites(
     private void Replace(HotKey hot, ClientWrite write, WriteOptions options, UnixTime now)
     {
         var ended = hot.HeadAt(now) is { HasRecords: true } head && head.IsAlive(now) ? hot.Elements : null;
+        announcer.NoteReplaced(hot.Key, hot.Record, now);
         keys.Write(hot, planner.Put(hot.Record, counters.KeepingShares(write, hot.Record, now.ToDateTimeOffset()), now, out _));
         foreach (var removal in ended is null ? [] : CommitPlan.RemovalsOf(ended))
         {
@@ -121,7 +121,7 @@ internal sealed class ConditionalWrites(
         if (announcer.AreEventsWanted)
         {
             var names = KeyEvents.OfWrite(options.Update, write.Value is not null, write.Value?.ExpiresAt is not null);
-            entries.WhenConfirmed(() => announcer.Announce([.. names.Select(name => new Change.Event(hot.Key, name))], messages: null));
+            announcer.Announce([.. names.Select(name => new Change.Event(hot.Key, name))], messages: null);
         }
     }
 

@@ -38,6 +38,8 @@ internal sealed class Execution(CurrentCluster cluster, NodeCounters counters, A
         var before = keys.Journal.Count;
         try
         {
+            job.Footprint?.Clear();
+            keys.KeysRead = job.Footprint?.Read;
             keys.BeginJob(seed, isBrief);
             keys.UseResults(results);
             keys.Watched = _watched;

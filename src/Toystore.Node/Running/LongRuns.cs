@@ -71,7 +71,7 @@ internal sealed class LongRuns(
         _effects = null;
         if (effects is not null)
         {
-            workspace.Log(keys, effects);
+            workspace.Log(keys, effects, batch.Jobs[index].Footprint);
         }
 
         keys.End();

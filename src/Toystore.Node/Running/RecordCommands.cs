@@ -5,6 +5,7 @@ using Toystore.Core.Bytes;
 using Toystore.Core.Versions;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
 
 namespace Toystore.Node.Running;
 
@@ -35,8 +36,17 @@ internal static class RecordCommands
         return JobOf(Words.Of(NodeCommands.Sync, stamp, bytes.WrittenMemory));
     }
 
-    /// <summary>Returns <see cref="NodeCommands.Flush"/> or <see cref="NodeCommands.Barrier"/>.</summary>
-    public static Job Named(string name) => JobOf(Words.Of(name));
+    /// <summary>Returns <see cref="NodeCommands.Flush"/>.</summary>
+    public static Job Flush(FlushScope scope) => JobOf(Words.Of(NodeCommands.Flush, (int)scope));
+
+    /// <summary>Returns <see cref="NodeCommands.Barrier"/>.</summary>
+    public static Job Barrier() => JobOf(Words.Of(NodeCommands.Barrier));
+
+    /// <summary>Returns <see cref="NodeCommands.Pause"/>.</summary>
+    public static Job Pause(long id) => JobOf(Words.Of(NodeCommands.Pause, id));
+
+    /// <summary>Returns <see cref="NodeCommands.Resume"/>.</summary>
+    public static Job Resume(long id) => JobOf(Words.Of(NodeCommands.Resume, id));
 
     /// <summary>True for one of these operations.</summary>
     public static bool Has(Job job) =>
@@ -50,6 +60,9 @@ internal static class RecordCommands
                     or NodeCommands.Sync
                     or NodeCommands.Flush
                     or NodeCommands.Barrier
+                    or NodeCommands.Leader
+                    or NodeCommands.Pause
+                    or NodeCommands.Resume
             };
 
     /// <summary>Encodes a container as a word or a reply.</summary>

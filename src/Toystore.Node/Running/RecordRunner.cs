@@ -6,11 +6,13 @@ using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
 
 namespace Toystore.Node.Running;
 
 /// <summary>Runs the <see cref="RecordCommands"/> at the leader.</summary>
 internal sealed class RecordRunner(
+    NodeId self,
     Workspace workspace,
     HotKeys keys,
     KeyLoader loader,
@@ -36,6 +38,9 @@ internal sealed class RecordRunner(
             NodeCommands.Write => Write(request),
             NodeCommands.Sync => Sync(request),
             NodeCommands.Barrier => Barrier(),
+            NodeCommands.Leader => Reply.Of([Reply.Of((long)self.Value), Reply.Zero]),
+            NodeCommands.Pause => Pause(request.Integer(1)),
+            NodeCommands.Resume => Reply.Of(behind.TryResume(request.Integer(1))),
             _ => Flush(batch, index),
         };
     }
@@ -143,15 +148,41 @@ internal sealed class RecordRunner(
         }
 
         stamp.Change();
+        return ReplyOf(SlotNumbers.Of(backlog.NumberWithEffects));
+    }
+
+    private Reply? Pause(long id) =>
+        behind.Pause(id) switch
+        {
+            null => Errors.Of(ErrorCause.Busy, "Another backup is taking its cut, or the owners are slow."),
+            { Stored.IsCompleted: true } pause => ReplyOf(pause.Numbers),
+            _ => null,
+        };
+
+    private static Reply.Bulk ReplyOf(SlotNumbers numbers)
+    {
         var bytes = new ArrayBufferWriter<byte>();
-        SlotNumbers.Of(backlog.NumberWithEffects).Write(new ByteWriter(bytes));
+        numbers.Write(new ByteWriter(bytes));
         return new Reply.Bulk(bytes.WrittenMemory);
     }
 
     private Reply? Flush(Batch batch, int index)
     {
         var attempts = batch.Park(index, seed: 0);
-        attempts.Flush ??= behind.FlushAsync();
+        if (attempts.Flush is null)
+        {
+            if (batch.Jobs[index].Commands[0].TryInteger(1, out var scope) && (FlushScope)scope == FlushScope.Caches)
+            {
+                announcer.SealCaches();
+            }
+            else
+            {
+                behind.SealAll();
+            }
+
+            attempts.Flush = behind.WhenStoredAsync();
+        }
+
         return attempts.Flush.IsCompleted ? Reply.Ok : null;
     }
 

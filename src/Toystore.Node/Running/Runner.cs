@@ -126,6 +126,13 @@ internal sealed class Runner(
             reply = records.Run(batch, index);
             hasChanged = batch.Jobs[index].IsWrite && entries.Bytes > before;
         }
+        else if (batch.Jobs[index] is { IsWrite: true, Footprint: { } footprint })
+        {
+            // A client that caches keys needs to know the versions that its own write has found and left.
+            workspace.Flush();
+            reply = commands.Run(batch, index, out hasChanged);
+            workspace.Flush(footprint);
+        }
         else
         {
             reply = commands.Run(batch, index, out hasChanged);

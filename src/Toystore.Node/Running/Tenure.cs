@@ -16,6 +16,7 @@ internal sealed class Tenure(
     KeyLoader loader,
     EntryWriter entries,
     WriteBehind behind,
+    Announcer announcer,
     Cutter cutter,
     VoterChanges voters,
     ClusterClock clock
@@ -46,6 +47,7 @@ internal sealed class Tenure(
         workspace.Begin(clock.GetUtcNow());
         var due = clock.State == ClockState.Checking ? null : runner.Work();
         loader.EndTurn();
+        announcer.SealWatched();
         due = WriteBehind.Earlier(due, behind.Seal());
         cutter.Work();
         Evict();

@@ -1,6 +1,8 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Versions;
+using Toystore.Node.Jobs;
+using Toystore.Node.Rounds;
 
 namespace Toystore.Node.Running;
 
@@ -13,20 +15,22 @@ internal sealed class Workspace
     private readonly HotKeys _hot;
     private readonly KeyLoader _loader;
     private readonly EffectPlanner _planner;
-    private readonly EntryWriter _entries;
     private readonly Announcer _announcer;
     private UnixTime _now;
 
-    public Workspace(Keyspace keys, HotKeys hot, KeyLoader loader, EffectPlanner planner, EntryWriter entries, Announcer announcer)
+    public Workspace(Keyspace keys, HotKeys hot, KeyLoader loader, EffectPlanner planner, Announcer announcer, Action<Key> noteUse)
     {
         Keys = keys;
         _hot = hot;
         _loader = loader;
         _planner = planner;
-        _entries = entries;
         _announcer = announcer;
         keys.SpansSlots = true;
-        keys.Opener = key => !ElementKeys.Has(key.Span) && TryOpen(key, out _);
+        keys.Opener = key =>
+        {
+            noteUse(key); // the client's node knows only the keys that a script names
+            return !ElementKeys.Has(key.Span) && TryOpen(key, out _);
+        };
     }
 
     /// <summary>The open keys.</summary>
@@ -73,11 +77,12 @@ internal sealed class Workspace
     }
 
     /// <summary>Logs the changes so far, and closes all keys, so that their records can be read and written directly.</summary>
-    public void Flush()
+    /// <param name="footprint">The footprint of the one operation that has made these changes, if it wants them noted.</param>
+    public void Flush(Footprint? footprint = null)
     {
         if (Keys.Journal.Count > 0)
         {
-            Log(Keys, _planner.Plan(Keys));
+            Log(Keys, _planner.Plan(Keys), footprint);
         }
 
         Keys.End();
@@ -85,7 +90,7 @@ internal sealed class Workspace
     }
 
     /// <summary>Logs the effects that were planned for a keyspace, and gives its hot keys their new records.</summary>
-    public void Log(Keyspace keys, PlannedEffects planned)
+    public void Log(Keyspace keys, PlannedEffects planned, Footprint? footprint)
     {
         var (effects, plan) = planned;
         foreach (var (key, cached) in plan.Changed)
@@ -106,6 +111,7 @@ internal sealed class Workspace
             {
                 var hot = _hot.Find(effect.Key)!;
                 var isPacked = hot.Elements is null && effect.Container.LastWrite!.Kind == ValueKind.Collection;
+                _announcer.NoteReplaced(hot.Key, hot.Record, UnixTime.From(keys.Now));
                 _hot.Write(hot, effect.Container, isPacked ? keys.IfOpen(effect.Key)!.Content.Collection : null);
                 continue;
             }
@@ -118,9 +124,16 @@ internal sealed class Workspace
             _hot.Log(collection, effect);
         }
 
+        foreach (var (key, _) in footprint is null ? [] : plan.Changed)
+        {
+            var stored = (StoredKey)keys.IfOpen(key)!;
+            var mayHideExpiry = FootprintWrites.HasJustExpired(stored, keys.Now);
+            footprint!.Changed[key] = mayHideExpiry ? null : new SoleWrite(stored.Record.Digest, _hot.Find(key)!.Record.Digest);
+        }
+
         if (plan.Events is not null || plan.Messages is not null)
         {
-            _entries.WhenConfirmed(() => _announcer.Announce(plan.Events, plan.Messages));
+            _announcer.Announce(plan.Events, plan.Messages);
         }
     }
 }

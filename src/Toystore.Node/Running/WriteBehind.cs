@@ -16,6 +16,7 @@ internal sealed class WriteBehind
     private const long UnsealedBytesMax = 24 << 20; // of entries, which a new leader replays in about a third of a second
     private const long LagMax = 16 << 20;
     private const long RemainingMax = 64 << 20;
+    private const int TimeoutsOfPause = 2; // for the owners to store what is left, and to take their snapshots
 
     private static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(50); // slots that fall due within it share an entry and a message
     private static readonly TimeSpan WaitForAll = TimeSpan.FromMilliseconds(200);
@@ -34,6 +35,7 @@ internal sealed class WriteBehind
     private readonly Queue<Flush> _flushes = [];
     private volatile Dictionary<NodeId, RecordStream> _streams = []; // replaced, never changed: a long operation reads it too
     private ClusterSnapshot? _followed;
+    private StreamPause? _pause; // the last one, which may have ended
     private long _announced = -1; // the end of the backlog when its confirmation was last asked for
     private long _committed;
 
@@ -79,6 +81,8 @@ internal sealed class WriteBehind
     /// <summary>True if <see cref="RefusalIn"/> may refuse anything.</summary>
     public bool MayRefuse { get; private set; }
 
+    private bool IsPaused => _pause?.Until.HasPassed(_time) == false;
+
     /// <summary>Returns the error for a write in a slot that too few owners can store; null if it may go ahead.</summary>
     public Reply? RefusalIn(Slot slot, bool needsRoom)
     {
@@ -92,18 +96,51 @@ internal sealed class WriteBehind
         return isLogFull && LacksOwners(now, slot, static stream => stream.IsWorking) ? OwnerCalls.OutOfReach : null;
     }
 
-    /// <summary>Seals all slots. The task completes once W owners have all records, in each slot that has as many within reach.</summary>
-    public Task FlushAsync()
+    /// <summary>Seals all slots.</summary>
+    public void SealAll()
     {
         foreach (var dirty in _old.Concat(_young))
         {
             _entries.Seal(dirty.Slot.Slot);
         }
+    }
 
+    /// <summary>Completes once W owners have all sealed records, in each slot that has as many within reach.</summary>
+    public Task WhenStoredAsync()
+    {
         var stored = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _flushes.Enqueue(new Flush(_backlog.End, _time.GetTimestamp(), stored));
         _log.Wake();
         return stored.Task;
+    }
+
+    /// <summary>
+    /// Seals all slots, and holds all later records back for a moment, so that the owners' copies show one point of the log. Returns the
+    /// same pause if it is asked again. Returns null while another one lasts, and once this one has ended.
+    /// </summary>
+    public StreamPause? Pause(long id)
+    {
+        if (_pause?.Id != id && !IsPaused)
+        {
+            SealAll();
+            var until = Deadline.After(TimeoutsOfPause * _limits.Timeout, _time);
+            _pause = new StreamPause(id, _backlog.End, SlotNumbers.Of(slot => _backlog.Numbers[slot]), WhenStoredAsync(), until);
+        }
+
+        return IsPaused && _pause!.Id == id ? _pause : null;
+    }
+
+    /// <summary>Ends a pause. Returns false if it had ended before, or was that of another leader.</summary>
+    public bool TryResume(long id)
+    {
+        if (!IsPaused || _pause!.Id != id)
+        {
+            return false;
+        }
+
+        _pause = _pause with { Until = Deadline.After(TimeSpan.Zero, _time) };
+        _log.Wake();
+        return true;
     }
 
     /// <summary>Seals the slots that are due. Returns the time at which the next one is.</summary>
@@ -150,7 +187,7 @@ internal sealed class WriteBehind
             // What the owners are told of the cut must be committed too.
             if (_entries.CommittedBefore > 0)
             {
-                stream.Work(now, _committed);
+                stream.Work(now, IsPaused ? Math.Min(_committed, _pause!.End) : _committed);
             }
 
             MayRefuse |= stream.IsFull;
@@ -236,7 +273,7 @@ internal sealed class WriteBehind
         var end = flush.End;
         var waitsForAll = _time.GetElapsedTime(flush.BeganAt) < WaitForAll;
         var behind = _streams.Values.Where(stream => stream.Passed < end).ToList();
-        if (_committed < end || (waitsForAll && behind.Exists(static stream => stream.IsWorking)))
+        if (_committed < end || (waitsForAll && behind.Exists(stream => stream.IsWorking && now.Voters.Ring.Involves(stream.Owner))))
         {
             return false;
         }
@@ -272,6 +309,14 @@ internal sealed class WriteBehind
     // A slot, with its number, the timestamp and the length of the term's entries when it became dirty.
     private readonly record struct Dirtied(DirtySlot Slot, long Number, long At, long EntryBytes);
 }
+
+/// <summary>A time in which the owners get no records beyond one point of the log.</summary>
+/// <param name="Id">The id that its caller has given it.</param>
+/// <param name="End">The place in the backlog at which the streams stop.</param>
+/// <param name="Numbers">The last number of each slot before that place.</param>
+/// <param name="Stored">The task that completes when W owners have the records up to there.</param>
+/// <param name="Until">The time at which the streams go on.</param>
+internal sealed record StreamPause(long Id, long End, SlotNumbers Numbers, Task Stored, Deadline Until);
 
 /// <summary>
 /// The times for which a slot stays dirty. The longer it does, the more of its writes replace each other before any is stored.

@@ -105,16 +105,19 @@ internal sealed class ChangeStreams(
     }
 
     /// <summary>Passes on the event of a command whose write was acknowledged.</summary>
-    public void Announce(Key key, string name)
+    public void Announce(Key key, string name) => Announce(new KeyEvent(key, name, default));
+
+    /// <summary>Passes on an event of the log's leader, once it is committed.</summary>
+    public void Announce(KeyEvent happened)
     {
         if (AreEventsWanted)
         {
-            var happened = new KeyEvent(Key.From(key.Span.ToArray()), name, default);
+            var kept = happened with { Key = Key.From(happened.Key.Span.ToArray()) };
             lock (_lock)
             {
                 foreach (var stream in _streams.Values)
                 {
-                    stream.Add(happened);
+                    stream.Add(kept);
                 }
             }
         }
@@ -127,7 +130,7 @@ internal sealed class ChangeStreams(
         {
             foreach (var stream in _streams.Values.Where(stream => stream.Watches(observation.Key.Span)))
             {
-                stream.Add(observation.Key, observation.Container);
+                stream.Add(observation);
             }
         }
     }
@@ -135,6 +138,11 @@ internal sealed class ChangeStreams(
     /// <summary>True if any stream watches a key, or every key with this prefix.</summary>
     public bool Watches(ReadOnlySpan<byte> key)
     {
+        if (!replica.IsWatched)
+        {
+            return false;
+        }
+
         lock (_lock)
         {
             foreach (var stream in _streams.Values)
@@ -212,7 +220,7 @@ internal sealed class ChangeStreams(
         // arrive before an observation that they cover (watch.md, rule 4).
         var reports = poll.Interests is not null || time.GetElapsedTime(stream.ReportedAt) >= PollTime;
         var report = reports ? new OwnerReport(Local.Known(), floors.All) : null;
-        List<(Key Key, Container? Expired)> keys;
+        List<Observation> keys;
         List<KeyEvent> events;
         lock (_lock)
         {
@@ -233,9 +241,9 @@ internal sealed class ChangeStreams(
         }
 
         var observations = new List<Observation>(keys.Count);
-        foreach (var (key, expired) in keys)
+        foreach (var waiting in keys)
         {
-            observations.Add(expired is null ? await Local.ReadAsync(key) : new Observation(key, expired, ObservationKind.Expired));
+            observations.Add(waiting.IsOfExpiry ? waiting : await Local.ReadAsync(waiting.Key));
         }
 
         return new WatchReply.Polled(observations, events, report);

@@ -49,7 +49,8 @@ internal sealed partial class Expiries(
     /// <summary>Returns the observation for an expired copy that a write has replaced before the timer found it; otherwise null.</summary>
     public Observation? OvertakenBy(in AppliedChange change)
     {
-        if (change.Expired is not { } before)
+        // The log's records may have merged with an earlier one that extended the expiry. Its leader knows, and says so itself.
+        if (change.Expired is not { } before || OutsideVersions.IsOfLog(change.Dot))
         {
             return null;
         }
@@ -61,7 +62,7 @@ internal sealed partial class Expiries(
             && end <= change.Dot.Time.Physical
             && (end <= now || change.Dot.Time.Physical <= now + ClockSkewMax)
             && (now < end + Second || !_loads.IsEmpty || _keys.MayBeWaiting(change.Key, end))
-            ? new Observation(Key.From(change.Key.Span.ToArray()), before, ObservationKind.Expired)
+            ? new Observation(Key.From(change.Key.Span.ToArray()), before, ObservationKind.Overtaken)
             : null;
     }
 

@@ -4,8 +4,8 @@ using Toystore.Node.Runtime;
 namespace Toystore.Node.Watching;
 
 /// <content>
-/// Waits for the observations of writes that have ended. An owner marks a key before it acknowledges the write, so the next poll that
-/// begins brings the observation. Any number of callers share these polls.
+/// Waits for the observations of writes that have ended. An owner marks a key before it acknowledges the write or the log's records, so the
+/// next poll that begins brings the observation. Any number of callers share these polls.
 /// </content>
 internal sealed partial class Feed
 {
@@ -13,11 +13,18 @@ internal sealed partial class Feed
     private readonly HashSet<FeedStream> _lagging = []; // too slow for a catch-up, and not waited for until they are drained
 
     /// <summary>
-    /// Completes when the feed has the observations of all writes that were acknowledged before this call. Takes up to two round trips, and
-    /// at most a quarter of the timeout.
+    /// Completes when the feed has the observations of all writes that were acknowledged before this call. Waits for the log to be written
+    /// behind, and then for up to two round trips: at most a quarter of the timeout for each.
     /// </summary>
     /// <param name="onlyLocal">True to wait only for the observations of local keys, which need no other region.</param>
-    public Task<CatchUp> CatchUpAsync(bool onlyLocal = false)
+    public async Task<CatchUp> CatchUpAsync(bool onlyLocal = false)
+    {
+        var isWritten = onlyLocal || await TryFlushAsync();
+        var polled = await PollAllAsync(onlyLocal);
+        return isWritten ? polled : CatchUp.Lagging;
+    }
+
+    private Task<CatchUp> PollAllAsync(bool onlyLocal)
     {
         CatchUpWait wait;
         lock (Lock)
@@ -143,6 +150,6 @@ internal enum CatchUp
     /// <summary>Every open stream has brought its observations, but some members have no open stream.</summary>
     WithoutSomeMembers,
 
-    /// <summary>An open stream has not answered in time.</summary>
+    /// <summary>The log's leader or an open stream has not answered in time.</summary>
     Lagging,
 }

@@ -252,10 +252,12 @@ internal sealed partial class Feed
 
     private void TakeChanges(FeedStream stream, WatchReply.Polled reply, WatchedOwners owners)
     {
-        // An expiry comes before the event of the write that has replaced the expired copy.
-        foreach (var observation in reply.Observations.Where(static observation => observation.Kind == ObservationKind.Expired))
+        // An expiry comes before the event of the write that has replaced the expired copy. A timer proves nothing while all copies may
+        // lag behind the log.
+        foreach (var observation in reply.Observations.Where(static observation => observation.IsOfExpiry))
         {
-            if (owners.Counts(stream.Owner, observation.Key))
+            var mayLag = observation.Kind == ObservationKind.Expired && owners.Cluster.IsLogged(observation.Key);
+            if (!mayLag && owners.Counts(stream.Owner, observation.Key))
             {
                 Keys.TakeExpired(stream.Owner, observation, ObservationsNeeded(stream, observation.Key).ForExpiry);
             }

@@ -83,6 +83,9 @@ internal sealed partial class Feed : IBackgroundJob
         Keys = NewKeys();
     }
 
+    /// <summary>The way to the log's leader; null if the cluster has no log.</summary>
+    public IWays? Ways { get; set; }
+
     /// <summary>The lock that guards the feed, its keys and its streams, and the state of its listeners.</summary>
     public Lock Lock { get; } = new();
 
@@ -124,6 +127,13 @@ internal sealed partial class Feed : IBackgroundJob
         WakePolls();
         await _loop;
     }
+
+    /// <summary>
+    /// Has the log's writes brought to the copies. Returns false if that takes too long. Call it before a listener to global keys is added,
+    /// to which those writes would otherwise look like changes.
+    /// </summary>
+    public async ValueTask<bool> TryFlushAsync() =>
+        Ways is null || await Ways.TryFlushAsync(FlushScope.All, Deadline.After(_limits.Timeout / 4, _time));
 
     /// <summary>
     /// Adds a listener. The task completes when each member that serves it has confirmed its prefix or has failed to answer, and has to be
@@ -210,15 +220,30 @@ internal sealed partial class Feed : IBackgroundJob
         return reply is PeerReply.Watch(var bytes) ? WatchCodec.ReadReply(bytes) : null;
     }
 
-    /// <summary>Reads a key from R of its owners, without values. Returns null if too few answer.</summary>
+    /// <summary>Reads a key without values: from the log, or else from R of its owners. Returns null if that fails.</summary>
     public async ValueTask<Container?> ReadAsync(Key key)
     {
+        if (IsStopped || _serving.IsInDoubt)
+        {
+            return null;
+        }
+
         var cluster = _current.Now.For(key);
-        var deadline = Deadline.After(ReadTimeout, _time);
+        if (cluster.IsLogged(key) && await Ways!.ReadLoggedAsync(key, Deadline.After(ReadTimeout, _time)) is { } logged)
+        {
+            return logged.ForWatches();
+        }
+
         var needed = cluster.Ring.QuorumsOf(Slot.Of(key)).Reads;
-        return IsStopped || _serving.IsInDoubt
-            ? null
-            : (await _reader.ReadAsync(cluster, key, needed, sloppy: false, deadline, CancellationToken.None)).Container?.ForWatches();
+        var reading = await _reader.ReadAsync(
+            cluster,
+            key,
+            needed,
+            sloppy: false,
+            Deadline.After(ReadTimeout, _time),
+            CancellationToken.None
+        );
+        return reading.Container is { } copy && !_own.Local.MayBeExtended(key, copy) ? copy.ForWatches() : null;
     }
 
     private FeedKeys NewKeys() =>

@@ -13,17 +13,29 @@ internal sealed partial class FeedKeys
     /// <summary>Leaves out the keys that have expired until now. Called when the first subscriber arrives.</summary>
     public void BeginEvents() => _announced.SkipBefore(local.Now);
 
-    /// <summary>Takes the event of a command.</summary>
+    /// <summary>Takes the event of a command, or an expiry that the log's leader has found.</summary>
     public void Take(KeyEvent happened)
     {
-        if (happened.Dot == default && _entries.GetValueOrDefault(happened.Key)?.Events is not { Count: > 0 })
+        if (
+            happened is { Expiry: null }
+            && happened.Dot == default
+            && _entries.GetValueOrDefault(happened.Key)?.Events is not { Count: > 0 }
+        )
         {
             announce(happened);
             return;
         }
 
         var entry = EntryOf(happened.Key);
-        (entry.Events ??= []).Enqueue(new WaitingEvent(happened, time.GetTimestamp()));
+        if (happened.Expiry is { } expiry)
+        {
+            Confirm(entry, expiry);
+        }
+        else
+        {
+            (entry.Events ??= []).Enqueue(new WaitingEvent(happened, time.GetTimestamp()));
+        }
+
         AnnounceReadyEvents(entry);
     }
 

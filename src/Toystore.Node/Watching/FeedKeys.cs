@@ -57,15 +57,11 @@ internal sealed partial class FeedKeys(
     public void Take(NodeId from, Observation observation, int needed)
     {
         var entry = EntryOf(observation.Key);
-        var isUnreportedExpiry =
-            observation.Kind == ObservationKind.Expired && !(entry.IsToldExpired && Covers(entry.Told, observation.Container));
+        var isUnreportedExpiry = observation.IsOfExpiry && !(entry.IsToldExpired && Covers(entry.Told, observation.Container));
         if (observation.Kind == ObservationKind.Unreadable || isUnreportedExpiry)
         {
             // The owner's clock may be ahead, so the read of an expired copy waits until it has expired by this node's clock too.
-            var left =
-                observation.Kind == ObservationKind.Expired
-                    ? local.EndOf(observation.Key, observation.Container, local.Now) - local.Now
-                    : null;
+            var left = observation.IsOfExpiry ? local.EndOf(observation.Key, observation.Container, local.Now) - local.Now : null;
             entry.NeedsRead = true;
             entry.IsInDoubt = true;
             ScheduleRead(entry, observation.Container, Serial, left < RetryPauseMax ? left.Value : TimeSpan.Zero);
@@ -81,7 +77,7 @@ internal sealed partial class FeedKeys(
         entry.Observations.Add((from, observation.Container));
         foreach (var (_, state) in entry.Observations)
         {
-            if (!Covers(entry.Told, state) && HoldersOf(entry, state) >= needed)
+            if (!Covers(entry.Told, state) && HoldersOf(entry, state) >= needed && !local.MayBeExtended(entry.Key, state))
             {
                 ReportState(entry, state);
             }

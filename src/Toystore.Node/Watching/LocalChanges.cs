@@ -65,6 +65,10 @@ internal sealed class LocalChanges(CurrentCluster current, IStore store, Replica
     public WatchEvent.OfKey EventOf(Key key, Container container, UnixTime moment) =>
         WatchRules.EventOf(key, container, current.Now.Topology.PolicyFor(key), moment);
 
+    /// <summary>True if a copy has expired, but the log may have a write that has extended it.</summary>
+    public bool MayBeExtended(Key key, Container copy) =>
+        copy.LastWrite?.ExpiresAt <= Now && current.Now.IsLogged(key) && EventOf(key, copy, Now) is WatchEvent.Expired;
+
     /// <summary>Returns the moment at which a key expires, if that is after <paramref name="moment"/>; otherwise null.</summary>
     public UnixTime? EndOf(Key key, Container container, UnixTime moment) =>
         container.LastWrite is not { ExpiresAt: null, Kind: ValueKind.Bytes }

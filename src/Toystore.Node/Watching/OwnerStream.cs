@@ -17,10 +17,10 @@ internal sealed class OwnerStream(ulong id)
     private const int ObservationBytesMax = 512 << 10;
 
     private readonly HashSet<Key> _changed = [];
-    private readonly Queue<(Key Key, Container? Expired)> _waitingKeys = []; // a changed key has no container, since the poll reads it
+    private readonly Queue<Observation> _waitingKeys = []; // a changed key has an empty container, since the poll reads it
     private readonly TaskCompletionSource<bool> _scansByName = new();
     private List<KeyEvent> _events = [];
-    private (List<(Key Key, Container? Expired)> Keys, List<KeyEvent> Events)? _lastReply; // kept until the next poll, if events are wanted
+    private (List<Observation> Keys, List<KeyEvent> Events)? _lastReply; // kept until the next poll, if events are wanted
     private PrefixTable<OwnerStream> _prefixes = new();
     private Signal? _waiting;
     private long _bytes;
@@ -76,10 +76,7 @@ internal sealed class OwnerStream(ulong id)
 
     /// <summary>True if the observations fill a reply, so that more may wait at their owner.</summary>
     public static bool MayHaveMore(IReadOnlyList<Observation> observations) =>
-        observations.Count >= ObservationsMax
-        || observations.Sum(static observation =>
-            BytesOf(observation.Key, observation.Kind == ObservationKind.Expired ? observation.Container : null)
-        ) >= ObservationBytesMax;
+        observations.Count >= ObservationsMax || observations.Sum(BytesOf) >= ObservationBytesMax;
 
     /// <summary>
     /// Begins the next poll, or the last one again, whose observations and events then wait again. Returns false for any other number.
@@ -121,18 +118,19 @@ internal sealed class OwnerStream(ulong id)
     /// <summary>True if a key is watched, or every key with this prefix.</summary>
     public bool Watches(ReadOnlySpan<byte> key) => _prefixes.Find(key);
 
-    /// <summary>
-    /// Notes that a key, whose bytes do not change, needs an observation: of its present copy, or of one that has expired.
-    /// </summary>
-    public void Add(Key key, Container? expired = null)
+    /// <summary>Notes that a key, whose bytes do not change, needs an observation of its present copy.</summary>
+    public void Add(Key key) => Add(new Observation(key, Container.Empty, ObservationKind.Changed));
+
+    /// <summary>Adds the observation of an expired copy, or notes that of a changed one.</summary>
+    public void Add(Observation observation)
     {
-        if (IsBroken || (expired is null && !_changed.Add(key)))
+        if (IsBroken || (!observation.IsOfExpiry && !_changed.Add(observation.Key)))
         {
             return;
         }
 
-        _waitingKeys.Enqueue((key, expired));
-        _bytes += BytesOf(key, expired);
+        _waitingKeys.Enqueue(observation);
+        _bytes += BytesOf(observation);
         if (_bytes > BytesMax)
         {
             Break();
@@ -162,19 +160,19 @@ internal sealed class OwnerStream(ulong id)
     }
 
     /// <summary>Takes the keys and the events of one reply.</summary>
-    public (List<(Key Key, Container? Expired)> Keys, List<KeyEvent> Events) Take()
+    public (List<Observation> Keys, List<KeyEvent> Events) Take()
     {
-        var keys = new List<(Key, Container?)>();
+        var keys = new List<Observation>();
         var events = _events;
         var least = _bytes - ObservationBytesMax;
         while (keys.Count < ObservationsMax && _bytes > least && _waitingKeys.TryDequeue(out var next))
         {
-            if (next.Expired is null)
+            if (!next.IsOfExpiry)
             {
                 _changed.Remove(next.Key);
             }
 
-            _bytes -= BytesOf(next.Key, next.Expired);
+            _bytes -= BytesOf(next);
             keys.Add(next);
         }
 
@@ -215,18 +213,18 @@ internal sealed class OwnerStream(ulong id)
         SignalWaitingPoll();
     }
 
-    private static int BytesOf(Key key, Container? expired) => key.Length + (expired is null ? EntryBytes : ExpiredBytes);
+    private static int BytesOf(Observation observation) => observation.Key.Length + (observation.IsOfExpiry ? ExpiredBytes : EntryBytes);
 
-    private void AddEarlier(IEnumerable<(Key Key, Container? Expired)> keys, List<KeyEvent> events)
+    private void AddEarlier(IEnumerable<Observation> keys, List<KeyEvent> events)
     {
         var later = _events;
         _events = [];
         _eventBytes = 0;
         events.ForEach(Add);
         later.ForEach(Add);
-        foreach (var (key, expired) in keys)
+        foreach (var observation in keys)
         {
-            Add(key, expired);
+            Add(observation);
         }
     }
 

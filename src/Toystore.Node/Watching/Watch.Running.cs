@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Watching;
@@ -29,6 +30,11 @@ internal sealed partial class Watch
             var (watches, prefixChanges) = Create(feed, prefix, wake, options.Memory);
             try
             {
+                if (Array.Exists(watches, static watch => watch.View != OwnerView.Local))
+                {
+                    await feed.TryFlushAsync();
+                }
+
                 foreach (var watch in watches)
                 {
                     await feed.AddAsync(watch).WaitAsync(cancellationToken);

@@ -71,12 +71,9 @@ internal static class WatchCodec
                 to.U8(2);
                 Write(to, observations);
                 to.Count(events.Count);
-                foreach (var (key, name, dot) in events)
+                foreach (var happened in events)
                 {
-                    to.Key(key);
-                    to.Ascii(name);
-                    to.Actor(dot.Actor);
-                    to.U64(dot.Time.Value);
+                    Write(to, happened);
                 }
 
                 to.Bool(report is not null);
@@ -144,6 +141,20 @@ internal static class WatchCodec
         }
     }
 
+    private static void Write(ByteWriter to, KeyEvent happened)
+    {
+        to.Key(happened.Key);
+        to.Ascii(happened.Name);
+        to.Actor(happened.Dot.Actor);
+        to.U64(happened.Dot.Time.Value);
+        to.Bool(happened.Expiry is not null);
+        if (happened.Expiry is var (at, isOfLastField))
+        {
+            to.U64((ulong)at.Milliseconds);
+            to.Bool(isOfLastField);
+        }
+    }
+
     // Copied, since a key that waits for a slow watcher would keep its whole message in memory.
     private static byte[] Name(ref ByteReader from) => from.Take(from.Count(bytesEach: 1, Key.BytesMax)).ToArray();
 
@@ -183,7 +194,10 @@ internal static class WatchCodec
         var events = new KeyEvent[from.Count(bytesEach: 24)];
         for (var index = 0; index < events.Length && !from.HasFailed; index++)
         {
-            events[index] = new KeyEvent(from.Key(), from.Ascii(usual: "set"), from.Dot());
+            events[index] = new KeyEvent(from.Key(), from.Ascii(usual: "set"), from.Dot())
+            {
+                Expiry = from.Bool() ? new KeyExpiry(new UnixTime((long)from.U64()), from.Bool()) : null,
+            };
         }
 
         return events;

@@ -53,7 +53,11 @@ internal abstract record WatchReply
 internal sealed record Interests(IReadOnlyList<ReadOnlyMemory<byte>> Prefixes, bool WantsEvents);
 
 /// <summary>An owner's copy of a key, without values. A changed copy was read after the request for it had arrived.</summary>
-internal readonly record struct Observation(Key Key, Container Container, ObservationKind Kind);
+internal readonly record struct Observation(Key Key, Container Container, ObservationKind Kind)
+{
+    /// <summary>True if the copy has expired.</summary>
+    public bool IsOfExpiry => Kind is ObservationKind.Expired or ObservationKind.Overtaken;
+}
 
 /// <summary>The reasons for an observation.</summary>
 internal enum ObservationKind : byte
@@ -61,8 +65,11 @@ internal enum ObservationKind : byte
     /// <summary>The copy has changed.</summary>
     Changed,
 
-    /// <summary>The copy has expired, and may have been replaced since.</summary>
+    /// <summary>The owner's timer has found the copy expired.</summary>
     Expired,
+
+    /// <summary>A write from outside the log has replaced the copy after it had expired.</summary>
+    Overtaken,
 
     /// <summary>The copy has changed, and the owner cannot read all of it.</summary>
     Unreadable,
@@ -75,7 +82,11 @@ internal readonly record struct KeyExpiry(UnixTime At, bool IsOfLastField);
 /// <param name="Key">The key.</param>
 /// <param name="Name">The name.</param>
 /// <param name="Dot">The dot of a plain write, which has to be reported first; <c>default</c> if the write was acknowledged.</param>
-internal readonly record struct KeyEvent(Key Key, string Name, Dot Dot);
+internal readonly record struct KeyEvent(Key Key, string Name, Dot Dot)
+{
+    /// <summary>The expiry that the log's leader has found before a write; null for the event of a command.</summary>
+    public KeyExpiry? Expiry { get; init; }
+}
 
 /// <summary>
 /// The slots whose changes a stream has carried since the last report, and their floors; 0 if observations were left behind.

@@ -24,6 +24,11 @@ internal abstract class OnDemandListener(Func<Feed?> feed) : FeedListener(prefix
     /// <exception cref="CommandException">The node has no feed.</exception>
     public async Task WithFeedAsync(Action begin)
     {
+        if (_joined is null && feed() is { } toJoin)
+        {
+            await toJoin.TryFlushAsync();
+        }
+
         Task attached;
         lock (_lock)
         {

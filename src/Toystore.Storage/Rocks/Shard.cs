@@ -118,11 +118,22 @@ internal sealed class Shard : IDisposable
     public void Show(in StoreKey key, RecordVisitor visitor) => _reader.Show(key, visitor);
 
     /// <inheritdoc cref="ShardNames.TryRead"/>
-    public bool TryReadNames(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> from, int max, List<Key> names) =>
-        _names.TryRead(prefix, from, max, names);
+    public bool TryReadNames(
+        ReadOnlySpan<byte> prefix,
+        ReadOnlySpan<byte> from,
+        int max,
+        List<Key> names,
+        ShardSnapshot? snapshot = null
+    ) => _names.TryRead(prefix, from, max, names, snapshot);
 
     /// <inheritdoc cref="ShardSnapshots.Take"/>
-    public ShardSnapshot TakeSnapshot(params ReadOnlySpan<SlotRange> slots) => _snapshots.Take(slots);
+    public ShardSnapshot TakeSnapshot(params ReadOnlySpan<SlotRange> slots)
+    {
+        var hasNames = _names.AreWhole;
+        var snapshot = _snapshots.Take(slots);
+        snapshot.HasNames = hasNames;
+        return snapshot;
+    }
 
     /// <inheritdoc cref="ShardSnapshots.TakeOfPage"/>
     public (ShardSnapshot Snapshot, IReadOnlyList<UnsavedRecord> Unsaved) TakeSnapshotOfPage(in ScanRange range) =>

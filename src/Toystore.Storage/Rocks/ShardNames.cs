@@ -25,6 +25,9 @@ internal sealed unsafe class ShardNames(ShardDatabase database, Tuning tuning, N
     /// <summary>True if <see cref="AddMissing"/> has something to do. For the writer thread only.</summary>
     public bool AreMissing => _unnamed is not null;
 
+    /// <summary>True if the database has the names of all its records.</summary>
+    public bool AreWhole => _showsNames;
+
     /// <summary>True once the database is marked as having all names. For the writer thread only.</summary>
     public bool AreMarked => _isMarked;
 
@@ -109,11 +112,11 @@ internal sealed unsafe class ShardNames(ShardDatabase database, Tuning tuning, N
 
     /// <summary>
     /// Adds to a list the next keys that begin with a prefix, in order, from <paramref name="from"/> on. Returns false if some may be
-    /// missing.
+    /// missing. <paramref name="snapshot"/>: null for the present keys.
     /// </summary>
     /// <exception cref="StoreException">The disk could not be read.</exception>
     [SkipLocalsInit]
-    public bool TryRead(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> from, int max, List<Key> names)
+    public bool TryRead(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> from, int max, List<Key> names, ShardSnapshot? snapshot)
     {
         if (!_showsNames)
         {
@@ -126,11 +129,11 @@ internal sealed unsafe class ShardNames(ShardDatabase database, Tuning tuning, N
         SortedSet<Key> unsaved;
         using (database.Use())
         {
-            unsaved = unsavedNames.Find(start, new ReadOnlySpan<byte>(end, endLength), max);
+            unsaved = snapshot is null ? unsavedNames.Find(start, new ReadOnlySpan<byte>(end, endLength), max) : [];
         }
 
         // The first names of a prefix are a lookup, of the elements of a small collection, say. Hundreds of those share a block.
-        using var cursor = new ShardCursor(database, snapshot: null, end, endLength, readAheadBytes: 0, fillsCache: from.IsEmpty);
+        using var cursor = new ShardCursor(database, snapshot, end, endLength, readAheadBytes: 0, fillsCache: from.IsEmpty);
         for (cursor.Seek(start); cursor.IsValid && names.Count < max; cursor.Next())
         {
             if (cursor.Key.Length > 1) // not the mark

@@ -109,4 +109,7 @@ internal sealed class ShardSnapshot
 {
     /// <summary>The handle of RocksDB's snapshot.</summary>
     public nint Handle { get; set; }
+
+    /// <summary>True if the snapshot has the names of all its records.</summary>
+    public bool HasNames { get; set; }
 }

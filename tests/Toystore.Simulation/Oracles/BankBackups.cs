@@ -8,10 +8,10 @@ using Toystore.Simulation.Workloads;
 namespace Toystore.Simulation.Oracles;
 
 /// <summary>
-/// A backup has each slot of the bank at one moment, unless it names the slot as in doubt. An account has exactly the transfers whose
+/// A backup has each slot of the bank at one moment, unless it names the slot as in doubt; with a log, all of them at the same. An account has exactly the transfers whose
 /// tickets it has counted, and all that were answered before the backup began. No coin is doubled in a slot, or lost if there is only one.
 /// </summary>
-internal sealed class BankBackups(BankBalances bank)
+internal sealed class BankBackups(BankBalances bank, bool isOneMoment)
 {
     /// <summary>True for a key of the bank.</summary>
     public bool Has(Key key) => bank.Plan is not null && key.Span.StartsWith(Encoding.ASCII.GetBytes(BankPlan.Prefix));
@@ -24,8 +24,8 @@ internal sealed class BankBackups(BankBalances bank)
         bank.Plan is { } plan
             ? Enumerable
                 .Range(0, plan.Accounts)
-                .GroupBy(account => Slot.Of(plan.LedgerOf(account)).Index)
-                .Where(slot => !backup.Doubts.ContainsKey(slot.Key))
+                .Where(account => !backup.Doubts.ContainsKey(Slot.Of(plan.LedgerOf(account)).Index))
+                .GroupBy(account => isOneMoment ? 0 : Slot.Of(plan.LedgerOf(account)).Index)
                 .SelectMany(slot => ProblemsOf(plan, [.. slot], begin, backup))
             : [];
 

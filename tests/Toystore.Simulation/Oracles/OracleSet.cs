@@ -32,7 +32,7 @@ internal sealed class OracleSet
         var items = new ItemExpectations(cluster, History, History.Commands);
         Carts = new CartsKeepItems(cluster);
         Bank = new BankBalances(cluster);
-        Backups = new Backups(cluster, History, items, new BankBackups(Bank));
+        Backups = new Backups(cluster, History, items, new BankBackups(Bank, isOneMoment: cluster.WriteBehindMax > TimeSpan.Zero));
         Restores = new Restores(cluster, History);
         History.Oracles = _oracles = [
             new Allocation(cluster),

@@ -59,7 +59,7 @@ internal sealed record NamedTheme(string Name, ulong First, ulong Rest, ulong Tw
     /// <summary>The themes that also run on a log, each with <c>log-</c> before its name. The others are about what it lacks.</summary>
     public static IReadOnlyList<NamedTheme> OnLog { get; } =
     [
-        .. All.Where(static theme => theme.Name is not ("unbatched" or "upgrades" or "backups" or "watches"))
+        .. All.Where(static theme => theme.Name is not ("unbatched" or "upgrades"))
             .Select(static theme => new NamedTheme(
                 $"log-{theme.Name}",
                 Shape.FirstWithLog + theme.First,

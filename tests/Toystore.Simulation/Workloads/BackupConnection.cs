@@ -19,6 +19,13 @@ internal sealed class BackupConnection(World world, IReadOnlySet<int> used, Chan
 
     public async Task<SnapshotAnswer> SnapshotAsync(SnapshotOrder order, CancellationToken cancellationToken)
     {
+        if (order.Snapshots.Length == 0)
+        {
+            return world.Shape.Log is null
+                ? new SnapshotAnswer([], [])
+                : await AskAsync(node => node.SnapshotAsync(order, cancellationToken));
+        }
+
         var asked = order with { Snapshots = Array.FindAll(order.Snapshots, each => used.Contains(each.Slot)) };
         var answer = new SnapshotAnswer([], []);
         if (asked.Snapshots.Length > 0)

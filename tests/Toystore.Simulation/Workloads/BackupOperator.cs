@@ -97,8 +97,10 @@ internal sealed class BackupOperator
             var stored = (await archive.ListAsync(Archive.Packs, default)).ToDictionary(static its => its.Name, static its => its.Bytes);
             try
             {
-                var shared = new RowWriter.Shared(hasty, archive, [], "", stored, static _ => Task.CompletedTask);
+                var cut = await RunCut.TakeAsync(hasty, default);
+                var shared = new RowWriter.Shared(hasty, archive, [], "", stored, static _ => Task.CompletedTask, cut);
                 notes[row] = await new RowWriter(shared, row).WriteAsync(notes.GetValueOrDefault(row), default);
+                await (cut?.EndAsync(default) ?? Task.CompletedTask);
             }
             catch (BackupException problem) when (!problem.IsDamage)
             {

@@ -516,8 +516,6 @@ internal sealed record Shape
         {
             Log = new BehindIntervals(interval, 5 * interval, BetweenCuts: 2 * interval),
             Settings = Settings with { Order = CommandOrder.All },
-            Backups = null, // these and watchers read the copies without asking the log
-            HasWatchers = false,
         };
     }
 

@@ -178,6 +178,10 @@ public sealed class SeedTests
     public void A_write_that_merges_beside_the_log_is_read_once_its_hint_has_arrived() =>
         AssertPasses(115_500_017, reaches: ["leads the log"]);
 
+    [Fact]
+    public void A_quorum_write_reaches_the_log_although_its_other_owners_are_down() =>
+        AssertPasses(119_500_014, reaches: ["leads the log"]);
+
     private static void AssertPasses(ulong seed, string[] reaches, int[]? faults = null)
     {
         var failure = Replay.Failure(seed, reaches, faults);

@@ -387,6 +387,26 @@ public abstract partial class StoreConformance : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_snapshot_lists_a_slots_records_by_name_as_they_were()
+    {
+        var store = Open();
+        var keys = Enumerable.Range(0, 1200).Select(static number => StoreKey.Data($"{{t}}a{number:0000}")).ToList();
+        var batch = new StoreBatch().Put(StoreKey.Data("{t}b"), Bytes(1));
+        keys.ForEach(key => batch.Put(key, Bytes(1)));
+        await store.WriteAsync(batch, Durability.Os, Cancel);
+        using var snapshot = store.TakeSnapshot();
+        await PutAsync(store, keys[0], 99);
+        await store.WriteAsync(new StoreBatch().Delete(keys[1]), Durability.Os, Cancel);
+        await PutAsync(store, StoreKey.Data("{t}a-new"), 1);
+
+        var first = await snapshot.ScanByNameAsync(keys[0].Slot, "{t}a"u8.ToArray(), after: null, 700, int.MaxValue, Cancel);
+        var rest = await snapshot.ScanByNameAsync(keys[0].Slot, "{t}a"u8.ToArray(), keys[699].Key, 700, int.MaxValue, Cancel);
+        Assert.Equal((false, true), (first.Complete, rest.Complete));
+        Assert.Equal(keys, first.Records.Concat(rest.Records).Select(static record => record.Key));
+        Assert.Equal(1, first.Records[0].Bytes.Span[0]);
+    }
+
+    [Fact]
     public async Task A_disposed_snapshot_is_refused()
     {
         var snapshot = Open().TakeSnapshot();

@@ -26,6 +26,15 @@ internal abstract partial record PeerRequest
         int BytesMax
     ) : PeerRequest
     {
+        /// <summary>The id of the cut whose snapshots are read; 0 for the present records.</summary>
+        public long Cut { get; init; }
+
+        /// <summary>
+        /// The collection whose records alone are wanted, from a cut; null for all keys. Its copies come in the order of their names, and
+        /// the head with the first page.
+        /// </summary>
+        public Key? Collection { get; init; }
+
         /// <summary>The wanted slots, ascending.</summary>
         public IEnumerable<Slot> Slots =>
             Enumerable
@@ -35,7 +44,7 @@ internal abstract partial record PeerRequest
 
         internal override FrameType Type => FrameType.ScanSlots;
 
-        internal override long PayloadBound => 48 + Prefix.Length + (After?.Length ?? 0);
+        internal override long PayloadBound => 64 + Prefix.Length + (After?.Length ?? 0) + (Collection?.Length ?? 0);
 
         internal override void Write(FrameWriter to)
         {
@@ -52,6 +61,12 @@ internal abstract partial record PeerRequest
             to.U8((byte)Detail);
             to.Bool(OfHints);
             to.I32(BytesMax);
+            to.U64((ulong)Cut);
+            to.Bool(Collection is not null);
+            if (Collection is { } collection)
+            {
+                to.Key(collection);
+            }
         }
 
         internal static PeerRequest Parse(ref ByteReader from) =>
@@ -63,8 +78,49 @@ internal abstract partial record PeerRequest
                 (SlotDetail)from.U8(max: (int)SlotDetail.Values),
                 from.Bool(),
                 (int)from.U32()
-            );
+            )
+            {
+                Cut = (long)from.U64(),
+                Collection = from.Bool() ? from.Key() : default(Key?),
+            };
     }
+
+    /// <summary>Has a member take a step with its snapshots of a cut. Answered by <see cref="PeerReply.Here"/> if it has.</summary>
+    /// <param name="Id">The id of the cut.</param>
+    /// <param name="Step">The step.</param>
+    /// <param name="Positions">The position that each slot needs to have the log's writes up to the cut; empty if that is unknown.</param>
+    public sealed record OfCut(long Id, CutStep Step, ReadOnlyMemory<byte> Positions) : PeerRequest
+    {
+        internal override FrameType Type => FrameType.OfCut;
+
+        internal override long PayloadBound => 16 + Positions.Length;
+
+        internal override void Write(FrameWriter to)
+        {
+            to.U64((ulong)Id);
+            to.U8((byte)Step);
+            to.Bytes(Positions.Span);
+        }
+
+        internal static PeerRequest Parse(ref ByteReader from) =>
+            new OfCut((long)from.U64(), (CutStep)from.U8(max: (int)CutStep.Drop), from.Bytes());
+    }
+}
+
+/// <summary>The steps of a member in a backup's cut, in their order.</summary>
+internal enum CutStep : byte
+{
+    /// <summary>Takes the snapshot from which its hints are read.</summary>
+    TakeHints,
+
+    /// <summary>Takes the snapshot from which its copies are read.</summary>
+    TakeCopies,
+
+    /// <summary>Keeps the snapshots from expiring.</summary>
+    Keep,
+
+    /// <summary>Drops the snapshots.</summary>
+    Drop,
 }
 
 /// <content>The reply to a backup.</content>
@@ -73,7 +129,7 @@ internal abstract partial record PeerReply
     /// <summary>The wanted slots that a member owns and knows, and its records of all wanted slots that it owns.</summary>
     public sealed record Slots(IReadOnlyList<KnownSlot> Known, Keys Records) : PeerReply
     {
-        private const int KnownBytes = 2 + 8 + 1 + 8;
+        private const int KnownBytes = 2 + 8 + 1 + 8 + 1;
 
         internal override FrameType Type => FrameType.Slots;
 
@@ -88,6 +144,7 @@ internal abstract partial record PeerReply
                 to.U64(known.Floor.Value);
                 to.Bool(known.Root is not null);
                 to.U64(known.Root ?? 0);
+                to.Bool(known.IsBehind);
             }
 
             Records.Write(to);
@@ -102,7 +159,7 @@ internal abstract partial record PeerReply
                 var floor = from.U64();
                 var hasRoot = from.Bool();
                 var root = from.U64();
-                known[index] = new KnownSlot(slot, new HybridTime(floor), hasRoot ? root : null);
+                known[index] = new KnownSlot(slot, new HybridTime(floor), hasRoot ? root : null) { IsBehind = from.Bool() };
             }
 
             return new Slots(known, (Keys)Keys.Parse(ref from));
@@ -111,4 +168,8 @@ internal abstract partial record PeerReply
 }
 
 /// <summary>A slot that an owner knows, with its floor before the records were read, and the root of its tree if that is ready.</summary>
-internal readonly record struct KnownSlot(Slot Slot, HybridTime Floor, ulong? Root);
+internal readonly record struct KnownSlot(Slot Slot, HybridTime Floor, ulong? Root)
+{
+    /// <summary>True if the owner's snapshot may lack writes that the log had at the cut.</summary>
+    public bool IsBehind { get; init; }
+}

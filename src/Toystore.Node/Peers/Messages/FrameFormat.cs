@@ -216,6 +216,9 @@ internal enum FrameType : byte
     /// <summary><see cref="PeerRequest.ToOwner"/>.</summary>
     ToOwner = 53,
 
+    /// <summary><see cref="PeerRequest.OfCut"/>.</summary>
+    OfCut = 54,
+
     /// <summary><see cref="PeerReply.Held"/>.</summary>
     Held = 64,
 

@@ -51,6 +51,7 @@ internal static class MessageTable
         new(FrameType.RunJobs, PeerRequest.RunJobs.Parse) { KeepsBytes = true },
         new(FrameType.AskAccess, PeerRequest.AskAccess.Parse),
         new(FrameType.ScanSlots, PeerRequest.ScanSlots.Parse) { KeepsBytes = true },
+        new(FrameType.OfCut, PeerRequest.OfCut.Parse) { KeepsBytes = true },
         new(FrameType.HoldKey, PeerRequest.HoldKey.Parse),
         new(FrameType.AskVotes, PeerRequest.Votes.Parse) { KeepsBytes = true },
         new(FrameType.ToLeader, PeerRequest.ToLeader.Parse) { KeepsBytes = true }

@@ -32,6 +32,7 @@ public sealed class RegionCommandTests : IDisposable
 
     private static readonly ClusterStatus Status = new(Topology.ClusterId, "a.2", "n1", true, "", 3, 3, 2, 2, [])
     {
+        LocalPrefixes = ["carts/"],
         Layout = new(
             [new("east", "follower", 3, 2, 16384, 0, "Much."), new("west", "home", 3, 3, 0, 7, "Little.")],
             ["west"],
@@ -134,7 +135,6 @@ public sealed class RegionCommandTests : IDisposable
     [Theory]
     [InlineData("--region east --voting-region west", "no member is in \"west\"")]
     [InlineData("--region east --witness north", "no member is in \"north\"")]
-    [InlineData("--local-prefix a/", "needs regions")]
     [InlineData("--region a/b", "Region must be")]
     public async Task A_founder_refuses_an_impossible_layout(string flags, string text)
     {

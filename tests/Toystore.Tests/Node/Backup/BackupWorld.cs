@@ -35,6 +35,12 @@ internal sealed class BackupWorld
             await scenario(new BackupWorld(cluster));
         });
 
+    /// <summary>Runs a scenario in a cluster with a log, which the first node leads.</summary>
+    public static void RunWithLog(int members, Func<BackupWorld, Task> scenario) =>
+        LogWorld.Run((members == 1 ? new ClusterShape(1, 1, 1, 1) : new ClusterShape(members)) with { HasLog = true }, cluster =>
+            scenario(new BackupWorld(cluster))
+        );
+
     /// <summary>Returns the entries of a backup as text, sorted; the elements of a collection are in one line.</summary>
     public static async Task<List<string>> LinesAsync(Archive archive, BackupManifest backup)
     {

@@ -367,8 +367,14 @@ internal static class PeerGen
             Gen.Bool,
             Gen.Int,
             (row, wanted, after, prefix, detail, ofHints, bytesMax) =>
-                (PeerRequest)new PeerRequest.ScanSlots(row, wanted, after, prefix, detail, ofHints, bytesMax)
+                (PeerRequest)
+                    new PeerRequest.ScanSlots(row, wanted, after, prefix, detail, ofHints, bytesMax)
+                    {
+                        Cut = (long)(ulong)wanted,
+                        Collection = ofHints ? after : null,
+                    }
         ),
+        Gen.Select(Gen.Long, Gen.Enum<CutStep>(), Bytes, (id, step, positions) => (PeerRequest)new PeerRequest.OfCut(id, step, positions)),
         Gen.Const<PeerRequest>(PeerRequest.HowAreYou.Instance),
         Gen.Const<PeerRequest>(PeerRequest.Probe.Instance),
         Bytes.Select(table => (PeerRequest)new PeerRequest.ExchangeMembers(table)),
@@ -445,7 +451,7 @@ internal static class PeerGen
         ),
         Gen.Select(
             Gen.Select(Slots, Gen.ULong, MaybeValue(Gen.ULong), (slot, floor, root) =>
-                new KnownSlot(slot, new HybridTime(floor), root)
+                new KnownSlot(slot, new HybridTime(floor), root) { IsBehind = floor % 2 == 0 }
             ).Array[0, 5],
             Gen.Select(Key, Containers, Gen.Bool, (key, container, unknowing) => new HeldKey(key, container, unknowing)).Array[0, 5],
             MaybeValue(Gen.Select(Slots, Key, (slot, key) => new ScanPosition(slot, key))),

@@ -69,7 +69,7 @@ public sealed class OutsideVersionTests
             await cluster.PutAsync(2, "k", "v", w: 1);
             var stamp = await StampAsync(cluster);
             var read = await cluster.CopyAsync(2, "k");
-            await cluster.RunAtLeaderAsync(RecordCommands.Named(NodeCommands.Barrier));
+            await cluster.RunAtLeaderAsync(RecordCommands.Barrier());
 
             Assert.IsType<Reply.Integer>(await cluster.RunAtLeaderAsync(RecordCommands.Sync(stamp, [("k", read)])));
         });

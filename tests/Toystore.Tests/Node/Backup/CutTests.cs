@@ -1,0 +1,175 @@
+using Toystore.Core.Placement;
+using Toystore.Node.Backup;
+using Toystore.Node.Peers.Messages;
+using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Backup;
+
+/// <summary>With a log, a backup is one moment of the whole cluster (docs/protocols/backup.md).</summary>
+public sealed class CutTests
+{
+    [Theory]
+    [InlineData(1, 5)]
+    [InlineData(3, 5)]
+    [InlineData(5, 3000)] // element records, and several pages
+    public void A_backup_has_the_writes_before_it_and_none_of_those_during_it(int members, int items) =>
+        BackupWorld.RunWithLog(members, async world =>
+        {
+            await world.Cluster.ExecAsync(0, $"rpush from {ThreeOwners.Members(items)}", "rpush to x", "set moves 0");
+            var backup = await BackUpAsync(world, () => world.Cluster.ExecAsync(0, "lmove from to right left", "incr moves"));
+            var lines = await BackupWorld.LinesAsync(world.Archive, backup);
+            Assert.Empty(DoubtsOf(backup));
+            Assert.Equal([items, 0, 1], lines.Select(static line => line.Count(static letter => letter == ' ')));
+            Assert.Equal("moves=0", lines[1]);
+            Assert.NotEqual(lines, await world.HeldAsync());
+        });
+
+    [Fact]
+    public void Members_that_take_their_snapshots_at_different_times_show_the_same_transactions() =>
+        BackupWorld.RunWithLog(5, static async world =>
+        {
+            var cluster = world.Cluster;
+            for (var member = 1; member < 5; member++)
+            {
+                var delay = TimeSpan.FromMilliseconds(400 * member);
+                cluster.Link(0, member).DelayOf = request => request is PeerRequest.OfCut ? delay : TimeSpan.Zero;
+            }
+
+            var backingUp = world.BackUpAsync();
+            while (!backingUp.IsCompleted)
+            {
+                await OrderAsync(world);
+                await cluster.PassAsync(50);
+            }
+
+            await AssertOneMomentAsync(world, await backingUp);
+        });
+
+    [Fact]
+    public void A_leader_that_takes_over_between_two_snapshots_ends_the_cut() => BackupWorld.RunWithLog(5, static async world =>
+        {
+            var cluster = world.Cluster;
+            var isDelayed = false;
+            cluster.Link(1, 4).DelayOf = request =>
+            {
+                var isFirst = !isDelayed && request is PeerRequest.OfCut { Step: CutStep.TakeCopies };
+                isDelayed |= isFirst;
+                return TimeSpan.FromMilliseconds(isFirst ? 1900 : 0);
+            };
+            await OrderAsync(world);
+            var patient = new RetryingCluster(cluster.Nodes[1].Engine.Backup, TimeSpan.FromSeconds(30), cluster.Time);
+            var backingUp = (await BackupRun.BeginAsync(patient, world.Archive, "", isFull: true, default)).FinishAsync(default);
+            while (!isDelayed)
+            {
+                await cluster.PassAsync(1);
+            }
+
+            cluster.Crash(0);
+            await OrderAsync(world, node: 2);
+            await cluster.AskAsync(2, "dbsize"); // has all written behind
+            await AssertOneMomentAsync(world, await backingUp);
+        });
+
+    [Fact]
+    public void A_backup_whose_owners_restart_takes_another_cut() => BackupWorld.RunWithLog(3, static async world =>
+        {
+            await OrderAsync(world);
+            var reads = 0;
+            var backup = await BackUpAsync(world, async () =>
+            {
+                if (++reads == 60)
+                {
+                    foreach (var node in (int[])[1, 2])
+                    {
+                        await world.Cluster.StopAsync(node);
+                        await world.Cluster.StartAsync(node);
+                        await world.Cluster.PassAsync(5000);
+                    }
+
+                    await OrderAsync(world);
+                }
+            });
+            Assert.Equal("2", await AssertOneMomentAsync(world, backup));
+        });
+
+    [Fact]
+    public void A_resumed_backup_is_the_moment_of_its_resumption() => BackupWorld.RunWithLog(3, static async world =>
+        {
+            await OrderAsync(world);
+            var reads = 0;
+            await Assert.ThrowsAsync<BackupException>(() =>
+                BackUpAsync(world, () => ++reads < 60 ? Task.CompletedTask : throw new BackupException("The run is interrupted."))
+            );
+            await OrderAsync(world);
+            var run = await BackupRun.ResumeAsync(world.Patient, world.Archive, "", default);
+            Assert.InRange(run!.Progress.Slots, 1, Slot.Count - 1);
+            Assert.Equal("2", await AssertOneMomentAsync(world, await run.FinishAsync(default)));
+        });
+
+    [Fact]
+    public void A_backup_without_the_log_says_that_it_may_lack_writes() => BackupWorld.RunWithLog(3, static async world =>
+        {
+            await OrderAsync(world);
+            world.Cluster.Refuse(static (request, _) => request is PeerRequest.ToVoter or PeerRequest.RunBatch or PeerRequest.ToOwner);
+            var cut = new BackupCut(7, ["n1", "n2", "n3"]);
+            await AskAllAsync(new PeerRequest.OfCut(cut.Id, CutStep.TakeHints, default));
+            await AskAllAsync(new PeerRequest.OfCut(cut.Id, CutStep.TakeCopies, Positions: default));
+            var query = new SlotQuery([Slot.Of("order0").Index], SlotDetail.Values, [], null) { Cut = cut };
+            var state = Assert.Single((await world.Node.ReadSlotsAsync(query, default)).Slots);
+            Assert.Contains("leader", state.Doubt, StringComparison.Ordinal);
+
+            async Task AskAllAsync(PeerRequest request)
+            {
+                foreach (var (index, node) in world.Cluster.Nodes.Index())
+                {
+                    var caller = world.Cluster.Nodes[(index + 1) % 3].Engine;
+                    var deadline = Toystore.Node.Runtime.Deadline.After(TimeSpan.FromSeconds(1), world.Cluster.Time);
+                    Assert.IsType<PeerReply.Here>(await caller.Peers.CallAsync(node.Id, caller.Snapshot.Epoch, request, deadline, default));
+                }
+            }
+        });
+
+    [Fact]
+    public void A_restore_keeps_a_key_that_only_the_log_has_and_its_own_writes_are_read_at_once() =>
+        BackupWorld.RunWithLog(3, static async world =>
+        {
+            await world.Cluster.ExecAsync(0, "set kept old", "set lost old", "rpush list a b");
+            var backup = await world.BackUpAsync();
+            await world.Cluster.ExecAsync(0, "set kept new", "del lost list");
+            await world.RestoreAsync(backup);
+            Assert.Equal("new", await world.Cluster.ReadAsync(1, "kept"));
+            Assert.Equal("old", await world.Cluster.ReadAsync(1, "lost"));
+            Assert.Equal("2", await world.Cluster.AskAsync(1, "llen list"));
+        });
+
+    private static IEnumerable<string> DoubtsOf(BackupManifest backup) =>
+        backup.Rows.SelectMany(static row => row.Doubts).Select(static doubt => doubt.Reason);
+
+    // Counts up in many slots at once.
+    private static async Task OrderAsync(BackupWorld world, int node = 0) =>
+        Assert.StartsWith(
+            "[",
+            await world.Cluster.ExecAsync(node, [.. Enumerable.Range(0, 40).Select(static key => $"incr order{key}")]),
+            StringComparison.Ordinal
+        );
+
+    // Returns the number of orders.
+    private static async Task<string> AssertOneMomentAsync(BackupWorld world, BackupManifest backup)
+    {
+        var lines = await BackupWorld.LinesAsync(world.Archive, backup);
+        Assert.Empty(DoubtsOf(backup));
+        Assert.Equal(40, lines.Count);
+        return Assert.Single(lines.Select(static line => line.Split('=')[1]).Distinct());
+    }
+
+    // Runs `change` before each read.
+    private static async Task<BackupManifest> BackUpAsync(BackupWorld world, Func<Task> change)
+    {
+        var watched = new WatchedCluster(world.Node, asked =>
+            asked is SlotQuery { Detail: SlotDetail.Values } or PartQuery ? change() : Task.CompletedTask
+        );
+        var patient = new RetryingCluster(watched, TimeSpan.FromSeconds(3), world.Cluster.Time);
+        return await (await BackupRun.BeginAsync(patient, world.Archive, "", isFull: true, default)).FinishAsync(default);
+    }
+}
