@@ -70,7 +70,7 @@ public sealed class ToystoreOptions
     /// <summary>The regions of a new cluster that only break ties: they keep one copy of each key, and have no clients.</summary>
     public IList<string> Witnesses { get; set; } = [];
 
-    /// <summary>The prefixes of a new cluster's local keys: they never wait for a leader, or for another region than the client's.</summary>
+    /// <summary>The prefixes of a new cluster's local keys, which never wait for a leader or for another region.</summary>
     public IList<string> LocalPrefixes { get; set; } = [];
 
     /// <summary>The directory of the node's data; created if it does not exist. Only for <see cref="StoreKind.RocksDb"/>.</summary>

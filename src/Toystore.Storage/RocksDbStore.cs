@@ -373,8 +373,25 @@ internal sealed class RocksDbStore : IStore
     }
 
     /// <inheritdoc/>
-    public IStoreSnapshot TakeSnapshot() =>
-        new RocksSnapshot(_shards, [.. _shards.Select(shard => shard.TakeSnapshot(Rocks.SlotRange.All))], _scans);
+    public IStoreSnapshot TakeSnapshot()
+    {
+        var taken = new ShardSnapshot?[_shards.Length];
+        var snapshot = new RocksSnapshot(_shards, taken, _scans);
+        try
+        {
+            for (var index = 0; index < taken.Length; index++)
+            {
+                taken[index] = _shards[index].TakeSnapshot(Rocks.SlotRange.All);
+            }
+
+            return snapshot;
+        }
+        catch
+        {
+            snapshot.Dispose();
+            throw;
+        }
+    }
 
     /// <inheritdoc/>
     public ValueTask<bool> EraseReplacedAsync(CancellationToken cancellationToken) =>

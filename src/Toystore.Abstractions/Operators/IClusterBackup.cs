@@ -114,6 +114,9 @@ internal sealed record PartPage(string? Next, string? Doubt) : WithEntries
 {
     /// <summary>True if the elements were read as they are now, since the snapshot is gone.</summary>
     public bool HasLostSnapshot { get; set; }
+
+    /// <summary>True if the node is still reading the collection from a cut, so that the page has to be asked for again.</summary>
+    public bool IsLoading { get; set; }
 }
 
 /// <summary>The fate of keys that have a value when they are restored.</summary>

@@ -61,7 +61,7 @@ internal static class NodeCommands
     /// <summary><c>toy.sync STAMP RECORDS</c> gives the log containers with versions from outside it.</summary>
     public const string Sync = "toy.sync";
 
-    /// <summary><c>toy.flush SCOPE</c> returns once W owners have all that the log has, or all that it has of caches.</summary>
+    /// <summary><c>toy.flush SCOPE</c> returns true once W owners have the log's writes, or false if some are out of reach.</summary>
     public const string Flush = "toy.flush";
 
     /// <summary>
@@ -74,7 +74,7 @@ internal static class NodeCommands
     /// </summary>
     public const string Pause = "toy.pause";
 
-    /// <summary><c>toy.resume ID</c> ends that pause. Returns 1 if it has lasted until now.</summary>
+    /// <summary><c>toy.resume ID</c> ends that pause. Returns a null unless it has lasted until now.</summary>
     public const string Resume = "toy.resume";
 
     /// <summary>The length of the longest name of a channel or a pattern, in bytes. Matching takes time that grows with both.</summary>

@@ -2,7 +2,6 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
-using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
@@ -46,7 +45,7 @@ internal sealed class CutReader(CurrentCluster current, IPeers peers, LocalSlots
     }
 
     /// <summary>Reads a page of a collection that has element records. This node keeps all of it in memory until the last page.</summary>
-    /// <exception cref="BackupException">The question is invalid, or the collection is still being read.</exception>
+    /// <exception cref="BackupException">The question is invalid.</exception>
     public async Task<PartPage> ReadPartAsync(BackupCut cut, PartQuery query)
     {
         var key = PartReader.KeyOf(query);
@@ -62,7 +61,7 @@ internal sealed class CutReader(CurrentCluster current, IPeers peers, LocalSlots
         }
         catch (TimeoutException)
         {
-            throw new BackupException("A large collection is being read.") { IsTransient = true };
+            return new PartPage(null, null) { IsLoading = true };
         }
 
         var page = collection.PageAfter(query.After);
@@ -94,7 +93,11 @@ internal sealed class CutReader(CurrentCluster current, IPeers peers, LocalSlots
     {
         var slot = Slot.Of(collection.Key);
         var members = cluster.MembersOf(cluster.ViewsOf(collection.Key.Span));
-        var request = SlotSurvey.RequestOf(new SlotQuery([slot.Index], SlotDetail.Values, [], null), CollectionPageBytes, members: 1) with
+        var request = SlotSurvey.RequestOf(
+            new SlotQuery([slot.Index], SlotDetail.Values, collection.Key.Span.ToArray(), null),
+            CollectionPageBytes,
+            members: 1
+        ) with
         {
             Cut = cut.Id,
             Collection = collection.Key,

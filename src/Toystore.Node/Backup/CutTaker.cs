@@ -40,7 +40,7 @@ internal sealed class CutTaker(
             await RunAsync(RecordCommands.Flush(FlushScope.All)); // leaves little for the pause
             var positions = await RunAsync(RecordCommands.Pause(id)) as Reply.Bulk;
             members = await AskAsync(cluster, members, new PeerRequest.OfCut(id, CutStep.TakeCopies, positions?.Bytes ?? default));
-            var hasLasted = positions is null || await RunAsync(RecordCommands.Resume(id)) is Reply.Integer(1);
+            var hasLasted = positions is null || await RunAsync(RecordCommands.Resume(id)) is Reply.Simple;
             return hasLasted && current.Now.Epoch == cluster.Epoch && members.Contains(cluster.Self)
                 ? new BackupCut(id, [.. members.Select(static member => $"{member}")])
                 : throw Interrupted("The leader or the topology has changed, or a disk was too slow.");

@@ -154,7 +154,7 @@ internal sealed class HeldCuts(
 /// <param name="hints">The snapshot of the hints.</param>
 internal sealed class HeldCut(long id, ClusterSnapshot cluster, NodeId[] targets, IStoreSnapshot hints) : IDisposable
 {
-    private const int CollectionsMax = 64; // a backup reads 16 at once in each of three rows
+    private const int CollectionsMax = 4; // a backup reads one in each of three rows
 
     private readonly OrderedDictionary<Key, CutCollection> _collections = []; // guards itself
 

@@ -114,7 +114,7 @@ internal sealed class LocalSlots(
     {
         var slot = Slot.Of(collection);
         var bytesMax = Math.Clamp(request.BytesMax, 1, BytesMax);
-        var head = request.After is null ? await copies.ScanByNameAsync(slot, collection.Memory, null, 1, 1, cancellationToken) : default;
+        var head = request.After is null ? await FindAsync(copies, collection, cancellationToken) : [];
         var page = await copies.ScanByNameAsync(
             slot,
             ElementKeys.PrefixOf(collection),
@@ -123,11 +123,33 @@ internal sealed class LocalSlots(
             bytesMax,
             cancellationToken
         );
-        var records = (head?.Records ?? []).Where(record => record.Key.Key == collection).Concat(page.Records);
+        var records = head.Concat(page.Records);
         return new PeerReply.Keys(
             [.. records.Select(record => Decode(request, record))],
             page.Complete ? null : new ScanPosition(slot, page.Records[^1].Key.Key)
         );
+    }
+
+    // Returns the record of a key, if it has one. Other keys may have the same hash.
+    private static async Task<StoreRecord[]> FindAsync(IStoreSnapshot copies, Key key, CancellationToken cancellationToken)
+    {
+        var slot = Slot.Of(key);
+        var hash = StoreOrder.HashOf(key);
+        for (ScanStart start = hash; ; )
+        {
+            var page = await copies.ScanAsync(StoreArea.Data, slot, start, slot, recordsMax: 1, bytesMax: 1, cancellationToken);
+            if (page.Records is not [var record] || StoreOrder.HashOf(record.Key.Key) != hash)
+            {
+                return [];
+            }
+
+            if (record.Key.Key == key)
+            {
+                return [record];
+            }
+
+            start = (Key?)record.Key.Key;
+        }
     }
 
     private static async Task<PeerReply.Keys> ReadHintsAsync(

@@ -161,14 +161,16 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
             }
 
             // A bare entry (only a key) stands for a collection, which is read separately. The first pages of several collections are
-            // fetched at once.
+            // fetched at once, but not from a cut, where the node has each in memory from its first page on.
             var unasked = new Queue<BackupEntry>(page.Entries.Where(static entry => entry.IsBare));
             var asked = new Queue<PartPage>();
             foreach (var entry in page.Entries)
             {
                 if (entry.IsBare && asked.Count == 0)
                 {
-                    var some = Enumerable.Range(0, Math.Min(CollectionsAtOnce, unasked.Count)).Select(_ => unasked.Dequeue());
+                    var some = Enumerable
+                        .Range(0, Math.Min(shared.Cut is null ? CollectionsAtOnce : 1, unasked.Count))
+                        .Select(_ => unasked.Dequeue());
                     await BeatAsync(cancellationToken);
                     asked = new(await Task.WhenAll(some.Select(each => ReadPartAsync(each, null, cancellationToken))));
                 }
@@ -245,19 +247,29 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
         slot.Doubt ??= page.Doubt;
         if (page.HasLostSnapshot)
         {
+            slot.Forget(); // the hash may count a record that only the lost snapshot had
             _snapshots.NoteLost(Slot.Of(entry.Key).Index);
             shared.Cut?.HasLostSnapshot = true;
         }
     }
 
-    private Task<PartPage> ReadPartAsync(BackupEntry entry, string? after, CancellationToken cancellationToken)
+    private async Task<PartPage> ReadPartAsync(BackupEntry entry, string? after, CancellationToken cancellationToken)
     {
         var query = new PartQuery(entry.Key.Span.ToArray(), after)
         {
             Snapshot = _snapshots.IdOf(Slot.Of(entry.Key).Index),
             Cut = shared.Cut?.Cut,
         };
-        return shared.Cluster.AskAsync(its => its.ReadPartAsync(query, cancellationToken), cancellationToken);
+        while (true)
+        {
+            var page = await shared.Cluster.AskAsync(its => its.ReadPartAsync(query, cancellationToken), cancellationToken);
+            if (!page.IsLoading)
+            {
+                return page;
+            }
+
+            await BeatAsync(cancellationToken);
+        }
     }
 
     /// <summary>The parts of a run that its rows share.</summary>

@@ -7,15 +7,15 @@ internal static class PlacementComparison
 {
     /// <summary>
     /// True if both topologies belong to the same cluster and have the same members, in the same zones and with the same weights, and the
-    /// same number of copies. Their owners may differ. If the first has regions, the second has the same layout. If the second has regions,
-    /// R and W are the same too, since regions allow no others.
+    /// same number of copies. Their owners may differ. If the first has regions or local prefixes, the second has the same. If the second
+    /// has regions, R and W are the same too, since regions allow no others.
     /// </summary>
     public static bool AreAlike(Topology one, Topology other)
     {
         if (
             one.ClusterId != other.ClusterId
             || one.Quorums.Copies != other.Quorums.Copies
-            || (!one.Regions.IsEmpty && !one.Regions.IsSameAs(other.Regions))
+            || (!one.Regions.IsNone && !one.Regions.IsSameAs(other.Regions))
             || (!other.Regions.IsEmpty && one.Quorums != other.Quorums)
             || one.Members.Length != other.Members.Length
             || !one.Owners.Nodes.SequenceEqual(other.Owners.Nodes)

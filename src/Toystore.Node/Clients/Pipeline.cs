@@ -154,7 +154,8 @@ internal sealed class Pipeline(
             lock (_lock)
             {
                 var mayBegin = MayBeginBatch(others: _sharedBatches - 1);
-                while (mayBegin && !batch.IsFull && batch.Operations.Count < OperationsOfFullBatch && _ready.TryDequeue(out var line))
+                var enough = _sharedBatches < FullBatchesMax ? OperationsOfFullBatch : OperationsMax; // no further batch takes the rest
+                while (mayBegin && !batch.IsFull && batch.Operations.Count < enough && _ready.TryDequeue(out var line))
                 {
                     batch.TakeFrom(line);
                 }

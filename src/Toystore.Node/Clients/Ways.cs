@@ -105,7 +105,7 @@ internal sealed class Ways(
         await SyncAsync(cluster, key, cluster.Ring.QuorumsOf(Slot.Of(key)).Strict.Writes, isStrict: true, deadline) is not Reply.Error;
 
     public async ValueTask<bool> TryFlushAsync(FlushScope scope, Deadline deadline) =>
-        await InTimeAsync(RecordCommands.Flush(scope), deadline) is not Reply.Error;
+        await InTimeAsync(RecordCommands.Flush(scope), deadline) is Reply.Boolean(true);
 
     public async ValueTask<WriteAttempt> WriteAsync(RoutedWrite write)
     {
@@ -200,7 +200,7 @@ internal sealed class Ways(
     private async ValueTask<WriteOutcome?> CatchUpAsync(RoutedWrite write)
     {
         var (cluster, slot, key, _, options, deadline) = write;
-        var reply = await InTimeAsync(RecordCommands.Read(key, log.Stamp, seen: null), deadline);
+        var reply = await InTimeAsync(RecordCommands.ReadToCopy(key), deadline);
         if (reply is not Reply.Bulk(var bytes))
         {
             return reply is Reply.Error { Cause: ErrorCause.Unavailable } && options.Sloppy != false ? null : FailureOf(reply, copies: 0);
@@ -219,7 +219,7 @@ internal sealed class Ways(
     {
         var w = write.Options.W!.Value;
         return
-            await InTimeAsync(RecordCommands.Read(write.Key, log.Stamp, seen: null), write.Deadline) is Reply.Bulk(var bytes)
+            await InTimeAsync(RecordCommands.ReadToCopy(write.Key), write.Deadline) is Reply.Bulk(var bytes)
             && await TryCopyAsync(write, RecordCommands.ContainerOf(bytes)!, OwnersNeeded.Of(write.Snapshot, write.Slot, w))
             ? done with
             {

@@ -29,7 +29,7 @@ internal interface IWays
     /// <summary>Gives the log what a strict write quorum of a key has. Returns false if there is no answer in time.</summary>
     ValueTask<bool> TrySyncAsync(ClusterSnapshot cluster, Key key, Deadline deadline);
 
-    /// <summary>Waits until the owners have the log's writes. Returns false if there is no answer in time.</summary>
+    /// <summary>Waits until the owners have the log's writes. Returns false if that takes too long, or some are out of reach.</summary>
     ValueTask<bool> TryFlushAsync(FlushScope scope, Deadline deadline);
 
     /// <summary>Writes, deletes or updates a key.</summary>
@@ -47,6 +47,6 @@ internal enum FlushScope
     /// <summary>All writes.</summary>
     All,
 
-    /// <summary>Those of marked caches. The keys of a job queue beside them go on replacing each other in memory.</summary>
+    /// <summary>The writes of marked caches. The items of a job queue beside them can still come and go in memory.</summary>
     Caches,
 }

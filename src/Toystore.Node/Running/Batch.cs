@@ -196,7 +196,7 @@ internal sealed class Attempts(ulong seed)
     public bool IsLong { get; set; }
 
     /// <summary>The writing behind that it waits for; null if it waits for none.</summary>
-    public Task? Flush { get; set; }
+    public Task<bool>? Flush { get; set; }
 
     /// <summary>The query that it waits for, whose result is its error or null; null if it waits for none.</summary>
     public Task<Reply?>? Query { get; set; }

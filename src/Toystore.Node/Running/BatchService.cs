@@ -57,7 +57,9 @@ internal sealed class BatchService(
         var now = cluster.Now;
         if (via == now.Self)
         {
-            var running = RunAsync(named, jobs, deadline).AsTask();
+            // A try that is given up may go on filling its footprints.
+            var own = Footprint.AreWanted(jobs) ? Array.ConvertAll(jobs, WithOwnFootprint) : jobs;
+            var running = RunAsync(named, own, deadline).AsTask();
             return running.IsCompleted || await Alarm.EndsBeforeAsync(running, deadline, wheel)
                 ? await running
                 : BatchAnswer.Interrupted.Instance;
@@ -101,6 +103,8 @@ internal sealed class BatchService(
             : JobCodec.DecodeJobs(from.Rest(), _scripts)?.Jobs;
         return (jobs is null ? BatchAnswer.NotTaken.Instance : await RunAsync(named, jobs, deadline)).ToReply();
     }
+
+    private static Job WithOwnFootprint(Job job) => job.Footprint is null ? job : job with { Footprint = new Footprint() };
 
     private BatchAnswer.NoLeader NoLeader() => new(rank.LacksQuorum() ? Readiness.Unable : log.Readiness);
 

@@ -18,6 +18,12 @@ internal static class RecordCommands
     public static Job Read(Key key, long stamp, Container? seen) =>
         JobOf(seen is null ? Words.Of(NodeCommands.Read, key, stamp) : Words.Of(NodeCommands.Read, key, stamp, BytesOf(seen)));
 
+    /// <summary>Returns <see cref="NodeCommands.Read"/> for a container that its caller brings to the owners.</summary>
+    public static Job ReadToCopy(Key key) => JobOf(Words.Of(NodeCommands.Read, key, "copy"));
+
+    /// <summary>True for the request of <see cref="ReadToCopy"/>.</summary>
+    public static bool IsToCopy(WordList read) => read[2].Span.SequenceEqual("copy"u8);
+
     /// <summary>Returns <see cref="NodeCommands.Values"/>.</summary>
     public static Job Values(ReadOnlyMemory<byte> keys) => JobOf(Words.Of(NodeCommands.Values, keys));
 

@@ -40,7 +40,7 @@ internal sealed class RecordRunner(
             NodeCommands.Barrier => Barrier(),
             NodeCommands.Leader => Reply.Of([Reply.Of((long)self.Value), Reply.Zero]),
             NodeCommands.Pause => Pause(request.Integer(1)),
-            NodeCommands.Resume => Reply.Of(behind.TryResume(request.Integer(1))),
+            NodeCommands.Resume => behind.TryResume(request.Integer(1)) ? Reply.Ok : Reply.Null.Instance,
             _ => Flush(batch, index),
         };
     }
@@ -59,6 +59,12 @@ internal sealed class RecordRunner(
         if (!loader.TryLoadRecord(hot))
         {
             return hot.Failure;
+        }
+
+        // A backup would otherwise have this key of a transaction, and not its others.
+        if (RecordCommands.IsToCopy(request) && behind.HoldsBack(hot.Slot, hot.Number))
+        {
+            return null;
         }
 
         // A later read of the log must not miss what a quorum read has shown.
@@ -166,7 +172,7 @@ internal sealed class RecordRunner(
         return new Reply.Bulk(bytes.WrittenMemory);
     }
 
-    private Reply? Flush(Batch batch, int index)
+    private Reply.Boolean? Flush(Batch batch, int index)
     {
         var attempts = batch.Park(index, seed: 0);
         if (attempts.Flush is null)
@@ -183,7 +189,7 @@ internal sealed class RecordRunner(
             attempts.Flush = behind.WhenStoredAsync();
         }
 
-        return attempts.Flush.IsCompleted ? Reply.Ok : null;
+        return attempts.Flush.IsCompleted ? new Reply.Boolean(attempts.Flush.Result) : null;
     }
 
     private bool HasPresentStamp(WordList request, int word) => request.TryInteger(word, out var named) && named == stamp.Value;

@@ -81,7 +81,8 @@ internal sealed class WriteBehind
     /// <summary>True if <see cref="RefusalIn"/> may refuse anything.</summary>
     public bool MayRefuse { get; private set; }
 
-    private bool IsPaused => _pause?.Until.HasPassed(_time) == false;
+    // Writes do not wait for a pause, so it ends when too many records do.
+    private bool IsPaused => _pause?.Until.HasPassed(_time) == false && _backlog.End - _pause.End <= RemainingMax;
 
     /// <summary>Returns the error for a write in a slot that too few owners can store; null if it may go ahead.</summary>
     public Reply? RefusalIn(Slot slot, bool needsRoom)
@@ -105,10 +106,12 @@ internal sealed class WriteBehind
         }
     }
 
-    /// <summary>Completes once W owners have all sealed records, in each slot that has as many within reach.</summary>
-    public Task WhenStoredAsync()
+    /// <summary>
+    /// Completes once W owners have all sealed records, in each slot that has as many within reach. The result is false if a slot has not.
+    /// </summary>
+    public Task<bool> WhenStoredAsync()
     {
-        var stored = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var stored = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         _flushes.Enqueue(new Flush(_backlog.End, _time.GetTimestamp(), stored));
         _log.Wake();
         return stored.Task;
@@ -129,6 +132,9 @@ internal sealed class WriteBehind
 
         return IsPaused && _pause!.Id == id ? _pause : null;
     }
+
+    /// <summary>True if a pause holds back a slot's records with a number.</summary>
+    public bool HoldsBack(Slot slot, long number) => IsPaused && number > _pause!.Numbers[slot];
 
     /// <summary>Ends a pause. Returns false if it had ended before, or was that of another leader.</summary>
     public bool TryResume(long id)
@@ -205,7 +211,7 @@ internal sealed class WriteBehind
     /// <summary>Returns the earlier of two times.</summary>
     public static Deadline? Earlier(Deadline? one, Deadline? other) => one is null || other?.Timestamp < one.Value.Timestamp ? other : one;
 
-    private long LagOf(RecordStream stream) => _backlog.End - Math.Max(stream.Passed, _backlog.CutAt);
+    private long LagOf(RecordStream stream) => (IsPaused ? _pause!.End : _backlog.End) - Math.Max(stream.Passed, _backlog.CutAt);
 
     private void FollowTopology(ClusterSnapshot now)
     {
@@ -257,7 +263,7 @@ internal sealed class WriteBehind
         {
             if (IsStored(now, flush))
             {
-                flush.Stored.SetResult();
+                flush.Stored.SetResult(!UnstoredBefore(now, flush.End).Any());
             }
             else if (_time.GetElapsedTime(flush.BeganAt) < BatchTry.TimeoutsMax * _limits.Timeout)
             {
@@ -272,21 +278,19 @@ internal sealed class WriteBehind
     {
         var end = flush.End;
         var waitsForAll = _time.GetElapsedTime(flush.BeganAt) < WaitForAll;
-        var behind = _streams.Values.Where(stream => stream.Passed < end).ToList();
-        if (_committed < end || (waitsForAll && behind.Exists(stream => stream.IsWorking && now.Voters.Ring.Involves(stream.Owner))))
-        {
-            return false;
-        }
-
-        var first = _backlog.PlaceOf(behind.Count == 0 ? end : behind.Min(static stream => stream.Passed));
-        return _backlog
-            .Sealed.Skip(first)
-            .TakeWhile(each => each.Start < end)
-            .All(each =>
-                !LacksOwners(now, each.Part.Slot, stream => stream.Passed > each.Start)
-                || LacksOwners(now, each.Part.Slot, stream => !_reach.IsOutOfReach(now, stream.Owner))
-            );
+        var isAwaited = _streams.Values.Any(stream => stream.Passed < end && stream.IsWorking && now.Voters.Ring.Involves(stream.Owner));
+        return _committed >= end
+            && !(waitsForAll && isAwaited)
+            && UnstoredBefore(now, end).All(slot => LacksOwners(now, slot, stream => !_reach.IsOutOfReach(now, stream.Owner)));
     }
+
+    // Returns the slots in which fewer than W owners have the records before a place.
+    private IEnumerable<Slot> UnstoredBefore(ClusterSnapshot now, long end) =>
+        _backlog
+            .Sealed.Skip(_backlog.PlaceOf(Math.Min(end, _streams.Values.Min(static stream => stream.Passed))))
+            .TakeWhile(each => each.Start < end)
+            .Where(each => LacksOwners(now, each.Part.Slot, stream => stream.Passed > each.Start))
+            .Select(static each => each.Part.Slot);
 
     private bool LacksOwners(ClusterSnapshot now, Slot slot, Func<RecordStream, bool> counts)
     {
@@ -304,7 +308,7 @@ internal sealed class WriteBehind
     }
 
     // The end of the backlog, and the timestamp, when all slots were sealed.
-    private readonly record struct Flush(long End, long BeganAt, TaskCompletionSource Stored);
+    private readonly record struct Flush(long End, long BeganAt, TaskCompletionSource<bool> Stored);
 
     // A slot, with its number, the timestamp and the length of the term's entries when it became dirty.
     private readonly record struct Dirtied(DirtySlot Slot, long Number, long At, long EntryBytes);

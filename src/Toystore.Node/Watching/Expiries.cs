@@ -50,7 +50,12 @@ internal sealed partial class Expiries(
     public Observation? OvertakenBy(in AppliedChange change)
     {
         // The log's records may have merged with an earlier one that extended the expiry. Its leader knows, and says so itself.
-        if (change.Expired is not { } before || OutsideVersions.IsOfLog(change.Dot))
+        if (OutsideVersions.IsOfLog(change.Dot))
+        {
+            return null;
+        }
+
+        if (change.Expired is not { } before)
         {
             return null;
         }

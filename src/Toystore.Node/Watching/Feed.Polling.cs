@@ -276,12 +276,7 @@ internal sealed partial class Feed
             }
             else if (owners.IsCutOff(observation.Key))
             {
-                _found.Clear();
-                _byPrefix.Find(observation.Key.Span, _found);
-                foreach (var listener in _found)
-                {
-                    listener.TakeUnconfirmed(observation.Key);
-                }
+                TakeUnconfirmed(observation.Key);
             }
         }
     }

@@ -246,6 +246,14 @@ internal sealed partial class Feed : IBackgroundJob
         return reading.Container is { } copy && !_own.Local.MayBeExtended(key, copy) ? copy.ForWatches() : null;
     }
 
+    // Requires the lock.
+    private void TakeUnconfirmed(Key key)
+    {
+        _found.Clear();
+        _byPrefix.Find(key.Span, _found);
+        _found.ForEach(listener => listener.TakeUnconfirmed(key));
+    }
+
     private FeedKeys NewKeys() =>
         new(
             _own.Local,
@@ -352,6 +360,12 @@ internal sealed partial class Feed : IBackgroundJob
             if (keys == Keys)
             {
                 keys.EndRead(key, read);
+            }
+
+            // The key may have expired, which only the log can confirm.
+            if (read is null && _current.Now.IsLogged(key))
+            {
+                TakeUnconfirmed(key);
             }
         }
 

@@ -67,7 +67,10 @@ internal sealed class LocalChanges(CurrentCluster current, IStore store, Replica
 
     /// <summary>True if a copy has expired, but the log may have a write that has extended it.</summary>
     public bool MayBeExtended(Key key, Container copy) =>
-        copy.LastWrite?.ExpiresAt <= Now && current.Now.IsLogged(key) && EventOf(key, copy, Now) is WatchEvent.Expired;
+        copy.LastWrite?.ExpiresAt <= Now
+        && current.Now.IsLogged(key)
+        && !replica.Outside!.IsWrittenHere(copy)
+        && EventOf(key, copy, Now) is WatchEvent.Expired;
 
     /// <summary>Returns the moment at which a key expires, if that is after <paramref name="moment"/>; otherwise null.</summary>
     public UnixTime? EndOf(Key key, Container container, UnixTime moment) =>

@@ -8,8 +8,9 @@ using Toystore.Simulation.Workloads;
 namespace Toystore.Simulation.Oracles;
 
 /// <summary>
-/// A backup has each slot of the bank at one moment, unless it names the slot as in doubt; with a log, all of them at the same. An account has exactly the transfers whose
-/// tickets it has counted, and all that were answered before the backup began. No coin is doubled in a slot, or lost if there is only one.
+/// A backup has each slot of the bank at one moment, unless it names the slot as in doubt. With a log, that is one moment for all. An
+/// account has exactly the transfers whose tickets it has counted, and all that were answered before the backup began. No coin is doubled
+/// among the slots of one moment, or lost if those are all.
 /// </summary>
 internal sealed class BankBackups(BankBalances bank, bool isOneMoment)
 {

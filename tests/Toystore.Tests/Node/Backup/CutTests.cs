@@ -1,6 +1,9 @@
+using Toystore.Commands;
 using Toystore.Core.Placement;
 using Toystore.Node.Backup;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Running;
+using Toystore.Simulation.Worlds;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
@@ -44,6 +47,45 @@ public sealed class CutTests
             }
 
             await AssertOneMomentAsync(world, await backingUp);
+        });
+
+    [Fact]
+    public void A_quorum_write_does_not_bring_half_of_a_later_transaction_to_the_copies() => BackupWorld.RunWithLog(3, static async world =>
+        {
+            var cluster = world.Cluster;
+            Assert.IsType<Reply.Bulk>(await cluster.RunAtLeaderAsync(RecordCommands.Pause(7)));
+            await cluster.ExecAsync(0, "set lww:a 1", "set b 1");
+            var write = cluster.PutAsync(1, "lww:a", "2", w: 2);
+            await cluster.PassAsync(500);
+            Assert.Empty((await cluster.CopyAsync(1, "lww:a")).Siblings.ToArray());
+            Assert.Equal(Reply.Ok, await cluster.RunAtLeaderAsync(RecordCommands.Resume(7)));
+            await write;
+        });
+
+    [Fact]
+    public void Writes_go_on_while_many_records_wait_for_a_pause() => BackupWorld.RunWithLog(3, static async world =>
+        {
+            var cluster = world.Cluster;
+            await cluster.RunAtLeaderAsync(RecordCommands.Pause(7));
+            await Task.WhenAll(Enumerable.Range(0, 20).Select(key => cluster.AskAsync(0, $"setrange large{key} 1000000 x")));
+            await cluster.PassAsync(1500);
+            Assert.InRange((await cluster.TimeAsync(() => cluster.AskAsync(1, "incr n"))).Milliseconds, 0, 100);
+            Assert.Equal(Reply.Ok, await cluster.RunAtLeaderAsync(RecordCommands.Resume(7)));
+        });
+
+    [Fact]
+    public void A_region_that_does_not_vote_backs_up_large_collections() =>
+        LogWorld.Run(ClusterShape.Of(new RegionPlan()) with { HasLog = true }, static async cluster =>
+        {
+            await cluster.AskAsync(0, $"sadd large {ThreeOwners.Members(600)}");
+            var patient = new RetryingCluster(cluster.Nodes[cluster.NodesIn("west")[0]].Engine.Backup, TimeSpan.Zero, cluster.Time);
+            var cut = (await RunCut.TakeAsync(patient, default))!.Cut;
+            var page = await patient.AskAsync(
+                its => its.ReadPartAsync(new PartQuery("large"u8.ToArray(), null) { Cut = cut }, default),
+                default
+            );
+            Assert.Null(page.Doubt);
+            Assert.Equal(600, Assert.Single(page.Entries).Part!.Elements.Count);
         });
 
     [Fact]

@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Watching;
 using Toystore.Tests.Node.Collections;
@@ -55,6 +56,25 @@ public sealed class LogWatchTests
                 var feed = cluster.Nodes[4].Engine.Feed;
                 Assert.Equal(CatchUp.Complete, await feed.CatchUpAsync());
                 Assert.NotNull(feed.Keys.ReportedDigestOf(key));
+            }
+        );
+
+    [Fact]
+    public void A_catch_up_is_not_complete_if_the_leader_cannot_reach_the_owners() =>
+        Run(
+            static async (cluster, key) =>
+            {
+                var other = Enumerable.Range(1, 4).Except(cluster.OwnersOf(key)).Single();
+                using var watcher = await TestWatcher.StartAsync(cluster, other);
+                await cluster.AskAsync(other, $"set {key} 1");
+                foreach (var owner in cluster.OwnersOf(key).Take(2))
+                {
+                    cluster.Cut(0, owner);
+                    cluster.Link(0, owner).Believed = PeerState.Refusing;
+                }
+
+                Assert.Equal("OK", await cluster.CallAsync(other, $"set {key} 2"));
+                Assert.Equal(CatchUp.Lagging, await cluster.Nodes[other].Engine.Feed.CatchUpAsync());
             }
         );
 
