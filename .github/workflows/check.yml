@@ -35,7 +35,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - run: ./check
       - name: Keep the logs of a failed check
         if: failure()
@@ -60,7 +60,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - name: Check that the tag names the version
         run: |
           version=$(dotnet msbuild pack.proj -target:ChooseVersion -getProperty:Stamp)

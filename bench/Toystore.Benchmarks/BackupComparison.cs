@@ -27,9 +27,7 @@ internal static class BackupComparison
                 var first = await BackUpAsync(output, $"backup of {keys:N0} keys", place);
                 await WriteAsync(source, Enumerable.Range(0, keys / 100).Select(static key => key * 100));
                 var second = await BackUpAsync(output, "after 1 % have changed", place);
-                await output.WriteLineAsync(
-                    FormattableString.Invariant($"  that is {100.0 * second / first:0.0} % of the first (wanted: about 10)")
-                );
+                output.WriteLine(FormattableString.Invariant($"  that is {100.0 * second / first:0.0} % of the first (wanted: about 10)"));
                 await BackUpAsync(output, "at rest", place);
             }
 
@@ -37,7 +35,7 @@ internal static class BackupComparison
             await target.StartAsync();
             var began = Stopwatch.GetTimestamp();
             var added = (await RunAsync("restore", place.FullName)).GetProperty("counts").GetProperty("Added").GetInt64();
-            await output.WriteLineAsync(
+            output.WriteLine(
                 FormattableString.Invariant($"restore of {added:N0} keys, fsync: {Stopwatch.GetElapsedTime(began).TotalSeconds:0} s")
             );
             await CompareAsync(output, target, pairs, place);
@@ -81,14 +79,14 @@ internal static class BackupComparison
 
                 work.Kill();
                 times.Add((P99(busy, "reads") / P99(idle, "reads"), P99(busy, "writes") / P99(idle, "writes")));
-                await output.WriteLineAsync(
+                output.WriteLine(
                     FormattableString.Invariant(
                         $"  p99 of reads {P99(idle, "reads"):0.0} -> {P99(busy, "reads"):0.0} ms, of writes {P99(idle, "writes"):0.0} -> {P99(busy, "writes"):0.0} ms"
                     )
                 );
             }
 
-            await output.WriteLineAsync(
+            output.WriteLine(
                 FormattableString.Invariant(
                     $"{verb} beside {rate:0} requests a second: p99 of reads {BenchCluster.Median(times.Select(static each => each.Reads)):0.00}x, of writes {BenchCluster.Median(times.Select(static each => each.Writes)):0.00}x (wanted <= 2)"
                 )
@@ -103,7 +101,7 @@ internal static class BackupComparison
         await RunAsync("backup", place.FullName);
         var took = Stopwatch.GetElapsedTime(began);
         var bytes = BytesOf(place) - before;
-        await output.WriteLineAsync(FormattableString.Invariant($"{what}: {took.TotalSeconds:0.0} s, {bytes:N0} bytes"));
+        output.WriteLine(FormattableString.Invariant($"{what}: {took.TotalSeconds:0.0} s, {bytes:N0} bytes"));
         return bytes;
 
         static long BytesOf(DirectoryInfo place) => place.EnumerateFiles("*", SearchOption.AllDirectories).Sum(static file => file.Length);

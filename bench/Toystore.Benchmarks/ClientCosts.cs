@@ -37,8 +37,8 @@ internal static class ClientCosts
             ("GET", "key:", key => store.GetStringAsync(key).AsTask(), key => redis.StringGetAsync(key)),
             ("INCR", "counter:", key => store.IncrementAsync(key).AsTask(), key => redis.StringIncrementAsync(key)),
         ];
-        await output.WriteLineAsync("| `Toystore.Client` / StackExchange.Redis | Client, µs | Nodes, µs | Client allocates, bytes |");
-        await output.WriteLineAsync("|---|---|---|---|");
+        output.WriteLine("| `Toystore.Client` / StackExchange.Redis | Client, µs | Nodes, µs | Client allocates, bytes |");
+        output.WriteLine("|---|---|---|---|");
         foreach (var (name, prefix, own, other) in commands)
         {
             var keys = Enumerable.Range(0, Keys).Select(number => $"{prefix}{number}").ToArray();
@@ -56,7 +56,7 @@ internal static class ClientCosts
                         $"{BenchCluster.Median(warm.Select(run => run.Own[column])):0} / {BenchCluster.Median(warm.Select(run => run.Other[column])):0}"
                     )
                 );
-            await output.WriteLineAsync($"| `{name}` | {string.Join(" | ", cells)} |");
+            output.WriteLine($"| `{name}` | {string.Join(" | ", cells)} |");
         }
     }
 

@@ -57,7 +57,7 @@ internal static class EtcdComparison
         }
         catch (Win32Exception)
         {
-            await output.WriteLineAsync("etcd is not on the PATH. Debian has it as etcd-server, and conda-forge as etcd.");
+            output.WriteLine("etcd is not on the PATH. Debian has it as etcd-server, and conda-forge as etcd.");
             return 2;
         }
         finally
@@ -74,7 +74,7 @@ internal static class EtcdComparison
                 rates.Add((await RateAsync($"{name} {round}", ours), await RateAsync($"{name} {round}", theirs)));
             }
 
-            await output.WriteLineAsync(
+            output.WriteLine(
                 FormattableString.Invariant(
                     $"{name}: Toystore {Median(static each => each.Ours):N0}/s, etcd {Median(static each => each.Theirs):N0}/s, ratio {Median(static each => each.Ours / each.Theirs):0.00}"
                 )

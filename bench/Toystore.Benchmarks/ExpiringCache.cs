@@ -76,7 +76,7 @@ internal static class ExpiringCache
         await cluster.RestAsync();
         var writing = (written - before) / entries;
         var removing = (cluster.Processor - written) / entries;
-        await output.WriteLineAsync(
+        output.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,
                 $"{build.Name}: {writing.TotalMicroseconds:0} µs to write an entry, {removing.TotalMicroseconds:0} µs to remove it ({removing / writing:0.00} times that); disk {full >> 20} MiB, and {cluster.DiskBytes >> 20} MiB after {Stopwatch.GetElapsedTime(began).TotalSeconds:0} s"
@@ -89,7 +89,7 @@ internal static class ExpiringCache
         await using var cluster = new BenchCluster(nodes, FirstPort, "os");
         await cluster.StartAsync();
         using var connection = await ConnectAsync(cluster);
-        await output.WriteLineAsync("| seconds | entries written | memory, MiB | disk, MiB | processor time, s |\n|---|---|---|---|---|");
+        output.WriteLine("| seconds | entries written | memory, MiB | disk, MiB | processor time, s |\n|---|---|---|---|---|");
         var began = Stopwatch.GetTimestamp();
         var before = cluster.Processor;
         var written = 0L;
@@ -103,7 +103,7 @@ internal static class ExpiringCache
                 written += count;
             }
 
-            await output.WriteLineAsync(
+            output.WriteLine(
                 string.Create(
                     CultureInfo.InvariantCulture,
                     $"| {line.TotalSeconds:0} | {written:N0} | {cluster.MemoryBytes >> 20} | {cluster.DiskBytes >> 20} | {(cluster.Processor - before).TotalSeconds:0.0} |"

@@ -66,7 +66,7 @@ internal static class Failover
                 longest = watch.Elapsed - last;
             }
 
-            await output.WriteLineAsync(FormattableString.Invariant($"{name}: {longest.TotalSeconds:0.00} s, {errors} errors"));
+            output.WriteLine(FormattableString.Invariant($"{name}: {longest.TotalSeconds:0.00} s, {errors} errors"));
         }
     }
 }

@@ -20,7 +20,7 @@ internal static class Headline
         var exitCode = 0;
         foreach (var (title, runAsync) in tables)
         {
-            await output.WriteLineAsync($"\n## {title}\n");
+            output.WriteLine($"\n## {title}\n");
             exitCode = Math.Max(exitCode, await runAsync());
         }
 

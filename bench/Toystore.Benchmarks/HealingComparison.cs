@@ -29,7 +29,7 @@ internal static class HealingComparison
         string[] load = ["--keys", $"{keys}", "--value-size", $"{ValueBytes}", "--connections", $"{Connections}"];
         var most = await cluster.BenchAsync(LoadedNodes, [.. load, "--reads", "50", "--duration", "15s", "--warmup", "15s"]);
         var rate = Share * most.GetProperty("operationsPerSecond").GetDouble();
-        await output.WriteLineAsync(
+        output.WriteLine(
             FormattableString.Invariant(
                 $"{Nodes} nodes, N=3, R=W=2, os, {keys} keys of {ValueBytes} bytes, half reads; closed loop of {Connections}: {rate / Share:0}/s; so an open loop of {rate:0}/s"
             )
@@ -83,7 +83,7 @@ internal static class HealingComparison
                     var readsThen = P99(healing, "reads");
                     var writesThen = P99(healing, "writes");
                     ratios.Add((readsThen / reads, writesThen / writes));
-                    await output.WriteLineAsync(
+                    output.WriteLine(
                         FormattableString.Invariant(
                             $"{name} {pair}, {window}: p99 of reads {reads:0.0} -> {readsThen:0.0} ms, {ratios[^1].Reads:0.00}x; of writes {writes:0.0} -> {writesThen:0.0} ms, {ratios[^1].Writes:0.00}x; processor time of all nodes {idleProcessor.TotalSeconds:0.0} -> {processor.TotalSeconds:0.0} s; left when it began: {leftFirst}, when it ended: {await left()}"
                         )
@@ -91,7 +91,7 @@ internal static class HealingComparison
                 }
             }
 
-            await output.WriteLineAsync(
+            output.WriteLine(
                 $"{name}, median: in the first {Window} after the start {Medians(first)}, in the next {Window} {Medians(later)} (wanted <= 2)"
             );
         }

@@ -40,9 +40,7 @@ internal static class HttpComparison
 
     private static async Task CompareAsync(TextWriter output, BenchCluster cluster, string durability, int rounds)
     {
-        await output.WriteLineAsync(
-            $"3 nodes, N=3, R=W=2, {durability}, values of 100 bytes, 10,000 keys, {Connections} connections; warming up"
-        );
+        output.WriteLine($"3 nodes, N=3, R=W=2, {durability}, values of 100 bytes, 10,000 keys, {Connections} connections; warming up");
         await MeasureAsync(cluster, reads: 0, warm: 15, preload: true);
         await MeasureAsync(cluster, reads: 100, warm: 15);
         await MeasureAsync(cluster, reads: 100, warm: 10, bare: true);
@@ -61,14 +59,14 @@ internal static class HttpComparison
             bareMicros.Add(bare.Micros);
             getMicros.Add(get.Micros);
             putMicros.Add(put.Micros);
-            await output.WriteLineAsync(
+            output.WriteLine(
                 FormattableString.Invariant(
                     $"round {round}: bare {bare.Micros:0.0} us at {bare.Rate:0}/s; GET {get.Micros:0.0} us at {get.Rate:0}/s (p50 {get.P50:0.00} p99 {get.P99:0.00} ms), {gets[^1]:0.00}x; PUT {put.Micros:0.0} us at {put.Rate:0}/s (p50 {put.P50:0.00} p99 {put.P99:0.00} ms), {puts[^1]:0.00}x"
                 )
             );
         }
 
-        await output.WriteLineAsync(
+        output.WriteLine(
             FormattableString.Invariant(
                 $"median: bare {BenchCluster.Median(bareMicros):0.0} us; GET {BenchCluster.Median(getMicros):0.0} us, {BenchCluster.Median(gets):0.00}x (wanted <= 3); PUT {BenchCluster.Median(putMicros):0.0} us, {BenchCluster.Median(puts):0.00}x (wanted <= 6)"
             )

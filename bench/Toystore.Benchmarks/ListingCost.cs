@@ -80,8 +80,6 @@ internal static class ListingCost
         }
 
         took.Sort();
-        await output.WriteLineAsync(
-            FormattableString.Invariant($"{what}: {took[Rounds / 2]:0.00} ms of processor time, {took[^1]:0.00} at most")
-        );
+        output.WriteLine(FormattableString.Invariant($"{what}: {took[Rounds / 2]:0.00} ms of processor time, {took[^1]:0.00} at most"));
     }
 }

@@ -27,7 +27,7 @@ internal static class ReadsOfManyKeys
             var bytes = BytesRead();
             var processor = Environment.CpuUsage.TotalTime;
             await ReadAsync(store, random, keys);
-            await output.WriteLineAsync(
+            output.WriteLine(
                 FormattableString.Invariant(
                     $"{keys} keys, {cacheBytes >> 20} MiB of cache: {(BytesRead() - bytes) / 1024.0 / Reads:0.0} KiB read for each GET, {(Environment.CpuUsage.TotalTime - processor).TotalMicroseconds / Reads:0.0} us of processor time"
                 )

@@ -75,7 +75,7 @@ internal static class RebuildComparison
             await keeper.Built;
             var wall = Stopwatch.GetElapsedTime(began).TotalSeconds;
             var used = (Environment.CpuUsage.TotalTime - cpu).TotalSeconds;
-            await output.WriteLineAsync(
+            output.WriteLine(
                 FormattableString.Invariant(
                     $"{name, -5}  {keys} keys: {wall:0.00} s, {keys / wall / 1e6:0.00} M keys/s; {used:0.00} s of processor time, {keys / used / 1e6:0.00} M keys/s a core; {(GC.GetTotalAllocatedBytes() - bytes) / (double)keys:0.0} bytes of garbage a key"
                 )
@@ -83,7 +83,7 @@ internal static class RebuildComparison
         }
 
         held = GC.GetTotalMemory(forceFullCollection: true) - held;
-        await output.WriteLineAsync(
+        output.WriteLine(
             FormattableString.Invariant($"all that is held, trees above all: {held / 1e6:0.0} MB, {held / (double)keys:0.00} bytes a key")
         );
         return 0;

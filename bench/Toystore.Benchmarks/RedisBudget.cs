@@ -46,7 +46,7 @@ internal static class RedisBudget
             var samples = await SampleAsync(cluster);
             await load;
             var each = (cluster.Processor - before).TotalMicroseconds / Requests;
-            await output.WriteLineAsync(
+            output.WriteLine(
                 string.Create(
                     CultureInfo.InvariantCulture,
                     $"{verb.ToUpperInvariant()}, {pipeline} at a time, {nodes} node(s): {each:0.0} µs of processor time each"
@@ -54,7 +54,7 @@ internal static class RedisBudget
             );
             foreach (var (stage, share) in samples.OrderByDescending(static sample => sample.Value))
             {
-                await output.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"  {each * share, 5:0.0} µs  {stage}"));
+                output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  {each * share, 5:0.0} µs  {stage}"));
             }
         }
 

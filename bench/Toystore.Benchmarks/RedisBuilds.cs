@@ -10,9 +10,7 @@ internal static class RedisBuilds
     {
         if (!File.Exists(otherBuild))
         {
-            await output.WriteLineAsync(
-                $"{otherBuild} is no file. Name src/Toystore.Cli/bin/Release/publish/toystore.dll of another checkout."
-            );
+            output.WriteLine($"{otherBuild} is no file. Name src/Toystore.Cli/bin/Release/publish/toystore.dll of another checkout.");
             return 2;
         }
 
@@ -23,7 +21,7 @@ internal static class RedisBuilds
         Contender[] contenders = [await StartAsync("Toystore", own), await StartAsync("the other build", other)];
         foreach (var load in RedisLoads.All.Concat(RedisLoads.Others))
         {
-            await output.WriteLineAsync(await RedisComparison.CompareAsync(rounds, load, contenders, Keys));
+            output.WriteLine(await RedisComparison.CompareAsync(rounds, load, contenders, Keys));
         }
 
         if (nodes > 2)
@@ -31,9 +29,9 @@ internal static class RedisBuilds
             await Task.WhenAll(own.KillAsync(nodes), other.KillAsync(nodes));
             await Task.WhenAll(own.RestAsync(), other.RestAsync());
             var load = RedisLoads.Benchmark("SET, 16 at a time, a node is dead", 16, 160_000, "-d", "100", "-t", "set");
-            await output.WriteLineAsync(await RedisComparison.CompareAsync(rounds, load, contenders, Keys));
+            output.WriteLine(await RedisComparison.CompareAsync(rounds, load, contenders, Keys));
             load = load with { Name = "the same among 1,000,000 keys" };
-            await output.WriteLineAsync(await RedisComparison.CompareAsync(rounds, load, contenders, 1_000_000));
+            output.WriteLine(await RedisComparison.CompareAsync(rounds, load, contenders, 1_000_000));
         }
 
         return 0;

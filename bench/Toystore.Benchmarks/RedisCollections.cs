@@ -34,7 +34,7 @@ internal static class RedisCollections
         );
         foreach (var pipeline in (int[])[1, 16])
         {
-            await output.WriteLineAsync($"{nodes} node(s), {pipeline} at a time");
+            output.WriteLine($"{nodes} node(s), {pipeline} at a time");
             await CompareAsync(
                 output,
                 (cluster, rounds, pipeline),
@@ -83,7 +83,7 @@ internal static class RedisCollections
         var costs = $"{await CostsAsync(cluster, write, read)}, {MemoryOf(cluster)}";
         await RestartAsync(cluster);
         var cold = await CostAsync(cluster, read, 1, Requests);
-        await output.WriteLineAsync(
+        output.WriteLine(
             string.Create(CultureInfo.InvariantCulture, $"{SmallHashes:N0} small hashes: {costs}; after a restart HGETALL {cold:0} µs")
         );
         return 0;
@@ -102,7 +102,7 @@ internal static class RedisCollections
         using var again = await ConnectAsync(cluster);
         began = Stopwatch.GetTimestamp();
         var found = await RetryAsync(again.GetDatabase(), length, "k");
-        await output.WriteLineAsync(
+        output.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,
                 $"{length} = {found:N0}: filled at {rate:N0} a second; {costs}; first use after a restart {Stopwatch.GetElapsedTime(began).TotalSeconds:0.00} s"
@@ -117,7 +117,7 @@ internal static class RedisCollections
         foreach (var (load, each) in loads.Zip(found))
         {
             var times = BenchCluster.Median(each.Zip(found[0], static (its, plain) => its / plain));
-            await output.WriteLineAsync(
+            output.WriteLine(
                 string.Create(
                     CultureInfo.InvariantCulture,
                     $"  {load.Name, -30} {BenchCluster.Median(each), 6:0.0} µs of processor time, {times:0.00} times the first"

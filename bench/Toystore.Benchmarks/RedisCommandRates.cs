@@ -66,7 +66,7 @@ internal static class RedisCommandRates
                 var contenders = rivals.Contenders;
                 if (isSynced)
                 {
-                    await output.WriteLineAsync("The benchmark's own client drives every server. The mixed load is left out.");
+                    output.WriteLine("The benchmark's own client drives every server. The mixed load is left out.");
                     contenders = await rivals.StartForWaitAofAsync(output, parsed.GetValue(redis)!);
                 }
                 else

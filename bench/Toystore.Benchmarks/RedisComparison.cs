@@ -30,7 +30,7 @@ internal static class RedisComparison
         var wanted = args.Length > 2 ? args[2] : "";
         foreach (var setting in Settings.Where(setting => setting.Name.Contains(wanted, StringComparison.Ordinal)))
         {
-            await output.WriteLineAsync($"{setting.Name}; {keys:N0} keys");
+            output.WriteLine($"{setting.Name}; {keys:N0} keys");
             await using var cluster = new BenchCluster(setting.Nodes, FirstPort, setting.Durability);
             await cluster.StartAsync();
             await using var rivals = new RedisRivals(RivalPort, setting.Redis, setting.WithGarnet);
@@ -44,7 +44,7 @@ internal static class RedisComparison
             await cluster.RestAsync();
             foreach (var load in RedisLoads.All)
             {
-                await output.WriteLineAsync(await CompareAsync(rounds, load, contenders, keys));
+                output.WriteLine(await CompareAsync(rounds, load, contenders, keys));
             }
         }
 

@@ -43,7 +43,7 @@ internal static class RedisLatencies
             var rate = BenchCluster.Median(found.Select(static result => result.Rate));
             var reads = found.ConvertAll(static result => result.Reads);
             var writes = found.ConvertAll(static result => result.Writes);
-            await output.WriteLineAsync(
+            output.WriteLine(
                 string.Create(CultureInfo.InvariantCulture, $"{name, -28} {rate:N0}/s: GET {Describe(reads)}; SET {Describe(writes)}")
             );
         }

@@ -23,7 +23,7 @@ internal static class RedisManyKeys
                 await cluster.StartAsync();
                 var rate = await RedisLoads.FillAsync(cluster.RedisPortOf(1), keys);
                 await cluster.RestAsync();
-                await output.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"{keys:N0} keys: {rate:N0} new ones a second"));
+                output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{keys:N0} keys: {rate:N0} new ones a second"));
             }
 
             await CompareAsync(output, rounds, "get", Reads, nodes);
@@ -62,7 +62,7 @@ internal static class RedisManyKeys
         foreach (var ((keys, _), each) in nodes.Zip(found))
         {
             var times = BenchCluster.Median(each.Zip(found[0], static (many, few) => many / few));
-            await output.WriteLineAsync(
+            output.WriteLine(
                 string.Create(
                     CultureInfo.InvariantCulture,
                     $"  {verb.ToUpperInvariant()} among {keys, 10:N0}: {BenchCluster.Median(each):0.0} µs of processor time, {times:0.00} times the first"

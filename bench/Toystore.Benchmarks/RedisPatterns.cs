@@ -68,7 +68,7 @@ internal static class RedisPatterns
         Contender[] contenders = [new("Toystore", cluster.RedisPortOf(1), () => cluster.Processor), .. rivals.Contenders];
         foreach (var load in Loads)
         {
-            await output.WriteLineAsync(await RedisComparison.CompareAsync(rounds, load, contenders, Keys));
+            output.WriteLine(await RedisComparison.CompareAsync(rounds, load, contenders, Keys));
         }
 
         await FlushAsync(output, cluster.RedisPortOf(1));
@@ -84,7 +84,7 @@ internal static class RedisPatterns
         );
         var began = Stopwatch.GetTimestamp();
         await connection.GetServers()[0].FlushDatabaseAsync(1);
-        await output.WriteLineAsync(
+        output.WriteLine(
             FormattableString.Invariant($"FLUSHDB: {KeysFlushed / Stopwatch.GetElapsedTime(began).TotalSeconds:N0} keys a second")
         );
     }

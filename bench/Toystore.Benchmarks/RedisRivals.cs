@@ -54,7 +54,7 @@ internal sealed class RedisRivals(int port, string syncs, bool withGarnet) : IAs
         }
         catch (Win32Exception)
         {
-            await output.WriteLineAsync("  Garnet is not on the PATH: dotnet tool install --global garnet-server");
+            output.WriteLine("  Garnet is not on the PATH: dotnet tool install --global garnet-server");
         }
     }
 
@@ -73,12 +73,12 @@ internal sealed class RedisRivals(int port, string syncs, bool withGarnet) : IAs
         {
             try
             {
-                await output.WriteLineAsync($"{name}: {await VersionOfAsync(program)}");
+                output.WriteLine($"{name}: {await VersionOfAsync(program)}");
                 await startAsync();
             }
             catch (Win32Exception)
             {
-                await output.WriteLineAsync($"{name} is left out: {program} was not found. Put it on the PATH, or name it with {option}.");
+                output.WriteLine($"{name} is left out: {program} was not found. Put it on the PATH, or name it with {option}.");
             }
         }
     }
@@ -119,7 +119,7 @@ internal sealed class RedisRivals(int port, string syncs, bool withGarnet) : IAs
         }
         catch (Win32Exception)
         {
-            await output.WriteLineAsync($"Redis with WAITAOF is left out: {program} was not found. {Advice}");
+            output.WriteLine($"Redis with WAITAOF is left out: {program} was not found. {Advice}");
             return [];
         }
 
@@ -127,11 +127,11 @@ internal sealed class RedisRivals(int port, string syncs, bool withGarnet) : IAs
         var number = text.Split(' ', '=') is ["Redis", "server", "v", var word, ..] ? word : "";
         if (!Version.TryParse(number, out var version) || version < new Version(7, 2))
         {
-            await output.WriteLineAsync($"Redis with WAITAOF is left out: {program} is not Redis 7.2 or later. {Advice}");
+            output.WriteLine($"Redis with WAITAOF is left out: {program} is not Redis 7.2 or later. {Advice}");
             return [];
         }
 
-        await output.WriteLineAsync($"Redis: {text}");
+        output.WriteLine($"Redis: {text}");
         var redis = await StartWithReplicasAsync(output, 2, program);
         return [redis with { Name = $"Redis {number} ({syncs}), 2 replicas, WAITAOF 1 1 0" }];
     }

@@ -39,7 +39,7 @@ internal static class RedisUsers
 
             found.RemoveAt(0); // the first round compiles their code
             var times = found.ConvertAll(static each => each.Guarded / each.Open);
-            await output.WriteLineAsync(
+            output.WriteLine(
                 string.Create(
                     CultureInfo.InvariantCulture,
                     $"{verb.ToUpperInvariant()}, {pipeline} at a time: {BenchCluster.Median(found.Select(static each => each.Open)):0.0} µs of processor time without users, {BenchCluster.Median(times):0.00} times that with ({times.Min():0.00} to {times.Max():0.00})"

@@ -42,7 +42,7 @@ internal static class RegionLatencies
         // Otherwise the first row would measure code that the runtime has not optimized yet.
         InTurns($"SET carts/a {Payload}", WarmUpRounds, alone, east, west);
 
-        await output.WriteLineAsync("| | one region | east (home) | west |\n|---|---|---|---|");
+        output.WriteLine("| | one region | east (home) | west |\n|---|---|---|---|");
         foreach (var (name, request) in new[] { ("SET", $"SET carts/a {Payload}"), ("GET", "GET carts/a") })
         {
             var ms = InTurns(request, rounds, alone, east, west);

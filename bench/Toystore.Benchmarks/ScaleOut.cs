@@ -109,7 +109,7 @@ internal static class ScaleOut
             var warm = all[WarmUps..];
             var busiest = BenchCluster.Median(warm.Select(static nodes => nodes.Max()));
             var share = BenchCluster.Median(warm.Select(static nodes => nodes.Max() / nodes.Sum()));
-            await output.WriteLineAsync(
+            output.WriteLine(
                 FormattableString.Invariant($"{load.Name}, {name}: {busiest:0.0} µs at the busiest node, {share:0.00} of all nodes' time")
             );
         }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Toystore.Queues;
 using static System.FormattableString;
 
 namespace Toystore.Benchmarks;
@@ -33,7 +34,7 @@ internal sealed record SteadyRun(double Mean, double Worst, double Best, double 
         {
             var began = Stopwatch.GetTimestamp();
             var used = processor();
-            await Task.WhenAny(running, Task.Delay(plan.StepTime));
+            await running.EndsWithinAsync(plan.StepTime, TimeProvider.System);
             steps.Add(new Step(Interlocked.Exchange(ref counted, 0), Stopwatch.GetElapsedTime(began), processor() - used));
             await output.WriteAsync(Invariant($" {steps[^1].Rate:0}"));
         }
@@ -67,9 +68,9 @@ internal sealed record SteadyRun(double Mean, double Worst, double Best, double 
         );
 
     /// <summary>Prints the medians of each load at each server, and how the load's first server compares with it, round by round.</summary>
-    public static async Task PrintAsync(TextWriter output, List<(string Load, string Server, SteadyRun Run)> runs)
+    public static void Print(TextWriter output, List<(string Load, string Server, SteadyRun Run)> runs)
     {
-        await output.WriteLineAsync(
+        output.WriteLine(
             "\n| Load | Server | A second | First server, times that (range) | Worst step / best | Servers' µs for each |\n|---|---|---|---|---|---|"
         );
         foreach (var load in runs.GroupBy(static each => each.Load))
@@ -83,9 +84,7 @@ internal sealed record SteadyRun(double Mean, double Worst, double Best, double 
                 var rate = BenchCluster.Median(server.Select(static run => run.Mean));
                 var share = server.Min(static run => run.Worst / run.Peak);
                 var microseconds = BenchCluster.Median(server.Select(static run => run.Microseconds));
-                await output.WriteLineAsync(
-                    Invariant($"| {load.Key} | {server.Key} | {rate:N0} | {ratio} | {share:0.00} | {microseconds:N1} |")
-                );
+                output.WriteLine(Invariant($"| {load.Key} | {server.Key} | {rate:N0} | {ratio} | {share:0.00} | {microseconds:N1} |"));
             }
         }
     }

@@ -58,9 +58,7 @@ public static class SyncedWritesComparison
         Line(output, "a file, appended and synced by hand", Median(floor), 1);
         Line(output, "store, 1 caller: a sync per write", Median(alone), 1);
         Line(output, $"store, {Callers} callers: syncs shared", Median(together), Callers);
-        await output.WriteLineAsync(
-            string.Create(CultureInfo.InvariantCulture, $"group commit: {ratio:0.0} times the writes of one sync per write")
-        );
+        output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"group commit: {ratio:0.0} times the writes of one sync per write"));
         return ratio;
     }
 

@@ -42,11 +42,11 @@ internal static class WatchCosts
 
         foreach (var (each, ofRounds) in cases.Zip(ratios))
         {
-            await output.WriteLineAsync($"SET with {each.Name}: {BenchCluster.Text(BenchCluster.Median(ofRounds))} of its rate without");
+            output.WriteLine($"SET with {each.Name}: {BenchCluster.Text(BenchCluster.Median(ofRounds))} of its rate without");
         }
 
         var delays = await DelaysAsync(cluster.Client, watcher);
-        await output.WriteLineAsync(
+        output.WriteLine(
             $"from a write's answer to its event: p50 {BenchCluster.Text(BenchCluster.Median(delays))} ms, p99 {BenchCluster.Text(delays[delays.Count * 99 / 100])} ms"
         );
         return 0;

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Configuration;
 var builder = DistributedApplication.CreateBuilder(args);
 var store = builder.AddToystore("store", nodes: 3).WithDataDirectory(builder.Configuration["Data"]);
 builder
-    .AddProject<Projects.Game>("game")
+    .AddDotnetProject("game", "../Game/Game.csproj")
     .WithHttpEndpoint(builder.Configuration.GetValue("Port", 5100))
     .WithReference(store)
     .WaitFor(store);

@@ -44,7 +44,7 @@ internal static class PasswordInput
     private static async Task<string> PromptAsync(Terminal terminal, string prompt, CancellationToken cancellationToken)
     {
         var key = terminal.ReadKey(); // before the prompt, because the first poll turns the echo off
-        await terminal.Error.WriteAsync(prompt);
+        terminal.Error.Write(prompt);
         var typed = "";
         for (; key is not ('\r' or '\n' or CtrlD); key = terminal.ReadKey())
         {
@@ -67,7 +67,7 @@ internal static class PasswordInput
             }
         }
 
-        await terminal.Error.WriteLineAsync();
+        terminal.Error.WriteLine();
         return typed;
     }
 

@@ -32,7 +32,7 @@ internal static class ToystoreCommandLine
                 ? [$"Did you mean '{meant}'?"]
                 : parsed.Errors.Select(error => ArgumentSecrets.Hide(error.Message, parsed));
             await terminal.WarnAsync(problems);
-            await terminal.Error.WriteLineAsync($"Try '{CommandPath(parsed)} --help'.");
+            terminal.Error.WriteLine($"Try '{CommandPath(parsed)} --help'.");
             return ExitCode.Usage;
         }
 
@@ -112,6 +112,10 @@ internal static class ToystoreCommandLine
         return root;
     }
 
+    /// <summary>Sets the action of a command that waits for nothing.</summary>
+    public static void Does(this Command command, Terminal terminal, Func<ParseResult, int> action) =>
+        command.Does(terminal, (parsed, _) => Task.FromResult(action(parsed)));
+
     /// <summary>Sets the action of a command. Its exceptions become a sentence on the error output and an exit code.</summary>
     public static void Does(this Command command, Terminal terminal, Func<ParseResult, CancellationToken, Task<int>> action) =>
         command.SetAction(
@@ -127,7 +131,7 @@ internal static class ToystoreCommandLine
                 }
                 catch (Exception problem) when (ExitCodeOf(problem) is { } exitCode)
                 {
-                    await terminal.Error.WriteLineAsync(ArgumentSecrets.Hide(problem.Message, parsed));
+                    terminal.Error.WriteLine(ArgumentSecrets.Hide(problem.Message, parsed));
                     return exitCode;
                 }
             }

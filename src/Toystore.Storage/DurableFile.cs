@@ -27,7 +27,7 @@ internal static class DurableFile
     }
 
     /// <summary>
-    /// Writes the buffer of an open file and syncs the file to the disk. Unlike <c>Flush(true)</c>, it reports a failed
+    /// Writes the buffer of an open file and syncs the file to the disk. Unlike <c>Flush(true)</c>, it reports every failed
     /// sync. The name of a new file needs a sync of its own.
     /// </summary>
     /// <exception cref="IOException">The write or the sync failed.</exception>

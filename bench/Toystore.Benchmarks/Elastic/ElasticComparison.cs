@@ -37,7 +37,7 @@ internal static class ElasticComparison
             "--retry",
             "1",
         ];
-        await output.WriteLineAsync(
+        output.WriteLine(
             FormattableString.Invariant(
                 $"{mebibytes} MiB in {keys} keys, N=3, R=W=2, os, half reads; an open loop of {rate:0}/s; p99 in ms of reads/writes: before, while data move (median and worst of windows of 8 s), after"
             )
@@ -92,7 +92,7 @@ internal static class ElasticComparison
             var least = plan.LeastPossible / 16384.0 * mebibytes;
             var moved = moves.Bytes / (double)(1 << 20);
             var failed = windows.Append(before).Append(after).Sum(window => window.GetProperty("failed").GetInt64());
-            await output.WriteLineAsync(
+            output.WriteLine(
                 FormattableString.Invariant(
                     $"{name}: {moved:0} MiB moved, {moved / least:0.00} times the least possible ({plan.Copies} copies, least {plan.LeastPossible}), in {took.TotalSeconds:0} s; reads {P99([before], "reads")} -> {P99(windows, "reads")} -> {P99([after], "reads")}, writes {P99([before], "writes")} -> {P99(windows, "writes")} -> {P99([after], "writes")}; failed twice: {failed}"
                 )

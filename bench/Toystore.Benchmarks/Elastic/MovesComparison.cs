@@ -26,7 +26,7 @@ internal static class MovesComparison
         var most = await cluster.BenchAsync(Nodes, [.. load, "--duration", "15s", "--warmup", "15s"]);
         var rate = Share * most.GetProperty("operationsPerSecond").GetDouble();
         string[] open = [.. load, "--no-preload", "--rate", BenchCluster.Text(rate), "--duration", "8s", "--warmup", "1s", "--retry", "1"];
-        await output.WriteLineAsync(
+        output.WriteLine(
             FormattableString.Invariant(
                 $"{Nodes.Length} nodes, N=3, R=W=2, os, {Keys} keys of {ValueBytes} bytes, half reads; an open loop of {rate:0}/s"
             )
@@ -45,14 +45,14 @@ internal static class MovesComparison
             reads.Add(P99(moving, "reads") / P99(idle, "reads"));
             writes.Add(P99(moving, "writes") / P99(idle, "writes"));
             failed += Failed(idle) + Failed(moving);
-            await output.WriteLineAsync(
+            output.WriteLine(
                 FormattableString.Invariant(
                     $"{pair}: p99 of reads {P99(idle, "reads"):0.0} -> {P99(moving, "reads"):0.0} ms, {reads[^1]:0.00}x; of writes {P99(idle, "writes"):0.0} -> {P99(moving, "writes"):0.0} ms, {writes[^1]:0.00}x; {left} copies left to make when it ended"
                 )
             );
         }
 
-        await output.WriteLineAsync(
+        output.WriteLine(
             FormattableString.Invariant(
                 $"median: reads {BenchCluster.Median(reads):0.00}x, writes {BenchCluster.Median(writes):0.00}x (wanted <= 2); requests that failed twice: {failed} (wanted 0)"
             )

@@ -44,7 +44,7 @@ internal static class TransferComparison
         var moved = moves.Bytes / (double)(1 << 20);
         var after = await CopyAsync(cluster, mebibytes);
         var copied = mebibytes * 2 / (before + after).TotalSeconds;
-        await output.WriteLineAsync(
+        output.WriteLine(
             FormattableString.Invariant(
                 $"{mebibytes} MiB, {moved:0} with what went twice, in {took.TotalSeconds:0.0} s: {mebibytes / took.TotalSeconds:0} MiB/s, with {processor.TotalSeconds:0.0} s of processor time of all nodes; cp and sync of {mebibytes} MiB: {before.TotalSeconds:0.0} and {after.TotalSeconds:0.0} s, {copied:0} MiB/s: {mebibytes / took.TotalSeconds / copied:0.00}x (wanted >= 0.25)"
             )

@@ -42,7 +42,7 @@ internal static class MembershipComparison
                     settle = Number(args[++i]);
                     break;
                 default:
-                    await Console.Error.WriteLineAsync(
+                    Console.Error.WriteLine(
                         "membership [--members 10] [--kills 2] [--rest 30] [--settle 10] [--sealed]: seconds of rest that are measured, and that pass before; kills of each kind"
                     );
                     return 2;

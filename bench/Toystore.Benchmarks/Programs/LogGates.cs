@@ -112,7 +112,7 @@ internal static class LogGates
         {
             if (load.Name == BullMq && !await BullMqLoad.TryInstallAsync())
             {
-                await output.WriteLineAsync("BullMQ is left out: npm was not found. Install Node.js.");
+                output.WriteLine("BullMQ is left out: npm was not found. Install Node.js.");
                 continue;
             }
 
@@ -132,14 +132,14 @@ internal static class LogGates
                         };
                         var follower = await cluster.StartForFollowerAsync();
                         await MeasureAsync(new Contender(build.Name, cluster.RedisPortOf(follower), () => cluster.Processor));
-                        await output.WriteLineAsync($" ({cluster.DescribeLeaders(follower)})");
+                        output.WriteLine($" ({cluster.DescribeLeaders(follower)})");
                     }
 
                     if (redis is not null)
                     {
                         await using var rivals = new RedisRivals(FirstPort - 10, "always", withGarnet: false);
                         await MeasureAsync(await rivals.StartWithReplicasAsync(output, 2, redis));
-                        await output.WriteLineAsync();
+                        output.WriteLine();
                     }
                 }
 
@@ -154,8 +154,8 @@ internal static class LogGates
             }
 
             // A table for each load, so that a later failure does not cost an hour's figures.
-            await SteadyRun.PrintAsync(output, runs);
-            await output.WriteLineAsync();
+            SteadyRun.Print(output, runs);
+            output.WriteLine();
         }
     }
 

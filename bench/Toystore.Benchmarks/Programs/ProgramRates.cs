@@ -73,7 +73,7 @@ internal static class ProgramRates
             return [.. loads, BullMqLoad.Of("BullMQ, hash tag", jobs, Callers, "{bull}"), BullMqLoad.Of("BullMQ", jobs, Callers, "")];
         }
 
-        await output.WriteLineAsync("BullMQ is left out: npm was not found. Install Node.js.");
+        output.WriteLine("BullMQ is left out: npm was not found. Install Node.js.");
         return loads;
     }
 

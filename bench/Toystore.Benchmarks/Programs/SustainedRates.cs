@@ -52,7 +52,7 @@ internal static class SustainedRates
         {
             if (load == BullMq && !await BullMqLoad.TryInstallAsync())
             {
-                await output.WriteLineAsync("BullMQ is left out: npm was not found. Install Node.js.");
+                output.WriteLine("BullMQ is left out: npm was not found. Install Node.js.");
                 continue;
             }
 
@@ -60,19 +60,19 @@ internal static class SustainedRates
             {
                 await output.WriteAsync($"{load}, {build.Name}:");
                 rows.Add(RowOf($"{load}, {build.Name}", await MeasureAsync(output, load, build, plan)));
-                await output.WriteLineAsync();
+                output.WriteLine();
             }
 
             if (load != WorkQueueLoad.Name)
             {
                 rows.Add(RowOf($"{load}, Redis", await MeasureRedisAsync(output, load, atRedis)));
-                await output.WriteLineAsync();
+                output.WriteLine();
             }
         }
 
-        await output.WriteLineAsync("\n| jobs or calls a second | mean | worst step | best step | worst / best | servers' µs for each |");
-        await output.WriteLineAsync("|---|---|---|---|---|---|");
-        await output.WriteLineAsync(string.Join('\n', rows));
+        output.WriteLine("\n| jobs or calls a second | mean | worst step | best step | worst / best | servers' µs for each |");
+        output.WriteLine("|---|---|---|---|---|---|");
+        output.WriteLine(string.Join('\n', rows));
     }
 
     private static async Task<SteadyRun> MeasureAsync(TextWriter output, string load, Build build, StepPlan plan)

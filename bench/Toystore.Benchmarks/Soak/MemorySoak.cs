@@ -32,7 +32,7 @@ internal static class MemorySoak
         using var load = new MixedLoad([.. Enumerable.Range(1, Nodes).Select(cluster.RedisPortOf)], rate);
         using var http = new HttpClient();
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(Math.Max(1, 1000 / rate)));
-        await output.WriteLineAsync(
+        output.WriteLine(
             "| minute | node | resident | heap in use | heap committed | block cache | record cache | keys | requests | errors |\n|---|---|---|---|---|---|---|---|---|---|"
         );
         var began = Stopwatch.GetTimestamp();
@@ -47,9 +47,7 @@ internal static class MemorySoak
             for (var node = 1; node <= Nodes; node++)
             {
                 var page = await http.GetStringAsync(new Uri($"http://127.0.0.1:{FirstPort + node}/metrics"), cancellationToken);
-                await output.WriteLineAsync(
-                    $"| {minute} | n{node} | {MemoryIn(page)} | {keys} | {load.Counts.Requests} | {load.Counts.Errors} |"
-                );
+                output.WriteLine($"| {minute} | n{node} | {MemoryIn(page)} | {keys} | {load.Counts.Requests} | {load.Counts.Errors} |");
             }
         }
     }

@@ -93,7 +93,7 @@ internal sealed class TwoDiskComparison(TextWriter output) : IAsyncDisposable
                     await comparison.CompareAsync(name, of, plan, cluster);
                 }
 
-                await output.WriteLineAsync($"Toystore's first row ran {cluster.DescribeLeaders(follower)}.");
+                output.WriteLine($"Toystore's first row ran {cluster.DescribeLeaders(follower)}.");
             }
         );
         return command.Parse(args).InvokeAsync();
@@ -135,8 +135,8 @@ internal sealed class TwoDiskComparison(TextWriter output) : IAsyncDisposable
             }
         }
 
-        await SteadyRun.PrintAsync(output, runs);
-        await output.WriteLineAsync();
+        SteadyRun.Print(output, runs);
+        output.WriteLine();
 
         async Task<SteadyRun> MeasureAsync(string title, DurableStore store, int callers, int seconds)
         {
@@ -150,7 +150,7 @@ internal sealed class TwoDiskComparison(TextWriter output) : IAsyncDisposable
                 (count, stopping) =>
                     SteadyRun.CallAsync(callers, (caller, _) => call(caller, Random.Shared.Next(plan.Keys)), count, stopping)
             );
-            await output.WriteLineAsync();
+            output.WriteLine();
             return run;
         }
     }

@@ -39,7 +39,7 @@ internal static class Printable
                 && rune.Value is not ('\\' or ByteOrderMark)
             )
             {
-                text.Append(rune.ToString());
+                text.Append(rune);
             }
             else if (rune.Value == '\\')
             {

@@ -57,7 +57,7 @@ internal sealed class JsonContracts
         ) == JsonObjectCreationHandling.Populate;
 
     /// <summary>Returns the contract of a type.</summary>
-    public JsonTypeInfo<T> Of<T>() => (JsonTypeInfo<T>)_options.GetTypeInfo(typeof(T));
+    public JsonTypeInfo<T> Of<T>() => _options.GetTypeInfo<T>();
 
     /// <summary>Returns the JSON of an object.</summary>
     /// <exception cref="ArgumentException">The object, or one inside it, would not come back whole.</exception>

@@ -274,6 +274,6 @@ internal static class ObjectFormat
     {
         var options = store.JsonOptions ?? JsonSerializerOptions.Web;
         options.MakeReadOnly(populateMissingResolver: true);
-        return (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
+        return options.GetTypeInfo<T>();
     }
 }

@@ -86,7 +86,7 @@ internal static partial class TextFormat
             TypeInfoResolver = JsonTypeInfoResolver.Combine(given.TypeInfoResolver, TextJson.Default),
         };
         options.MakeReadOnly();
-        return (JsonTypeInfo<string>)options.GetTypeInfo(typeof(string));
+        return options.GetTypeInfo<string>();
     }
 
     [JsonSerializable(typeof(string))]

@@ -57,7 +57,7 @@ internal sealed class WholeObjects(IHybridCacheSerializerFactory usual, IService
             // The usual serializer writes the fields of some types.
             var reading = new JsonSerializerOptions(options) { TypeInfoResolver = resolver, IncludeFields = true };
             reading.MakeReadOnly();
-            var contract = (JsonTypeInfo<T>)reading.GetTypeInfo(typeof(T));
+            var contract = reading.GetTypeInfo<T>();
             serializer = new Serializer<T>(serializer, JsonContracts.For(contract)?.Of<T>() ?? contract);
         }
 

@@ -1,5 +1,6 @@
 using Spectre.Console;
 using Toystore.Core.Placement;
+using Toystore.Queues;
 
 namespace Toystore.Cli.Backup;
 
@@ -14,9 +15,9 @@ internal static class BackupProgressBar
     {
         if (!terminal.Interactive)
         {
-            while (await Task.WhenAny(work, Task.Delay(BetweenLines, TimeProvider.System)) != work)
+            while (!await work.EndsWithinAsync(BetweenLines, TimeProvider.System))
             {
-                await terminal.Error.WriteLineAsync($"{100 * look().Slots / Slot.Count} % {Text()}");
+                terminal.Error.WriteLine($"{100 * look().Slots / Slot.Count} % {Text()}");
             }
         }
         else
@@ -37,7 +38,7 @@ internal static class BackupProgressBar
                     {
                         bar.Value = look().Slots;
                         bar.Description = Text();
-                        await Task.WhenAny(work, Task.Delay(BetweenPictures, TimeProvider.System));
+                        await work.EndsWithinAsync(BetweenPictures, TimeProvider.System);
                     }
                 });
         }

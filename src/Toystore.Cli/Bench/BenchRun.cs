@@ -1,3 +1,5 @@
+using Toystore.Queues;
+
 namespace Toystore.Cli.Bench;
 
 /// <summary>The progress of a benchmark, for display.</summary>
@@ -122,7 +124,7 @@ internal sealed class BenchRun(BenchOptions options, Func<CancellationToken, Val
                     workers.Sum(worker => worker.Measures.Failed)
                 )
             );
-            await Task.WhenAny(all, Task.Delay(ShowEvery, time, CancellationToken.None));
+            await all.EndsWithinAsync(ShowEvery, time);
         }
 
         await all;

@@ -61,7 +61,7 @@ internal static class AuditCommand
             }
             else
             {
-                await PrintAsync(report, terminal);
+                Print(report, terminal);
             }
 
             return report.Incomplete.Count == 0 ? ExitCode.Done : ExitCode.Failed;
@@ -87,7 +87,7 @@ internal static class AuditCommand
         }
     }
 
-    private static async Task PrintAsync(AuditReport report, Terminal terminal)
+    private static void Print(AuditReport report, Terminal terminal)
     {
         foreach (var entry in report.Entries)
         {
@@ -95,18 +95,18 @@ internal static class AuditCommand
                 CultureInfo.InvariantCulture,
                 $"{entry.Time:yyyy-MM-dd HH:mm:ss} {entry.Node} {entry.User} {entry.Address} {entry.Door} {entry.Outcome} {string.Join(' ', new[] { entry.Command, entry.Key, entry.Detail }.OfType<string>())}"
             );
-            await terminal.Output.WriteLineAsync(SafeText.InOneLine(line));
+            terminal.Output.WriteLine(SafeText.InOneLine(line));
         }
 
         if (report.Incomplete.Count > 0)
         {
-            await terminal.Error.WriteLineAsync(
+            terminal.Error.WriteLine(
                 $"Entries from {string.Join(", ", report.Incomplete)} may be missing: the node does not answer, keeps no audit files, or could not search them in time."
             );
         }
         else if (report.Entries.Count == 0)
         {
-            await terminal.Error.WriteLineAsync("No entry in the audit logs matches.");
+            terminal.Error.WriteLine("No entry in the audit logs matches.");
         }
     }
 }

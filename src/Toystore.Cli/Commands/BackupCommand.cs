@@ -69,7 +69,7 @@ internal static class BackupCommand
             var run = parsed.GetValue(resume) ? await BackupRun.ResumeAsync(cluster, archive, keys, cancellationToken) : null;
             if (run is not null)
             {
-                await terminal.Error.WriteLineAsync($"Resuming the backup of {BackupTexts.Time(run.Begun)}: it may lack later writes.");
+                terminal.Error.WriteLine($"Resuming the backup of {BackupTexts.Time(run.Begun)}: it may lack later writes.");
             }
 
             run ??= await BackupRun.BeginAsync(cluster, archive, keys, parsed.GetValue(full), cancellationToken);
@@ -80,7 +80,7 @@ internal static class BackupCommand
             }
             catch
             {
-                await terminal.Error.WriteLineAsync(
+                terminal.Error.WriteLine(
                     $"The backup {run.Id} is not finished; earlier backups are intact. To continue, run the same command with --resume."
                 );
                 throw;

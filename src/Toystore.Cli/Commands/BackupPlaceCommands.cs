@@ -142,7 +142,7 @@ internal static class BackupPlaceCommands
             var gone = (await Retention.ApplyAsync(archive, rule, now, isDryRun, cancellationToken)).ConvertAll(static backup => backup.Id);
             foreach (var id in parsed.GetValue(shared.Json) ? [] : gone)
             {
-                await terminal.Output.WriteLineAsync($"{id} {(isDryRun ? "would be" : "was")} removed.");
+                terminal.Output.WriteLine($"{id} {(isDryRun ? "would be" : "was")} removed.");
             }
 
             var (freed, waiting) =

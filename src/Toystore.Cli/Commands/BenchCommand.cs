@@ -159,7 +159,7 @@ internal static class BenchCommand
             var (report, problem) = await WatchAsync(terminal, show => run.RunAsync(show, cancellationToken));
             if (report is null)
             {
-                await terminal.Error.WriteLineAsync(problem);
+                terminal.Error.WriteLine(problem);
                 return ExitCode.Failed;
             }
 

@@ -31,7 +31,7 @@ internal static class CacheCommand
             }
             else if (caches.Count == 0)
             {
-                await terminal.Output.WriteLineAsync("No cache is marked, so nothing is evicted.");
+                terminal.Output.WriteLine("No cache is marked, so nothing is evicted.");
             }
             else
             {
@@ -87,7 +87,7 @@ internal static class CacheCommand
 
                 if (forecast.MayEvict && !await ConfirmAsync(terminal, forecast, cancellationToken))
                 {
-                    await terminal.Error.WriteLineAsync("Nothing was changed.");
+                    terminal.Error.WriteLine("Nothing was changed.");
                     return ExitCode.Failed;
                 }
             }
@@ -121,7 +121,7 @@ internal static class CacheCommand
 
     private static async Task<bool> ConfirmAsync(Terminal terminal, EvictionForecast forecast, CancellationToken cancellationToken)
     {
-        await terminal.Error.WriteAsync($"{forecast.Text} Go on? [y/N] ");
+        terminal.Error.Write($"{forecast.Text} Go on? [y/N] ");
         using var typed = new StreamReader(terminal.OpenInput());
         return (await typed.ReadLineAsync(cancellationToken))?.Trim().ToUpperInvariant() is "Y" or "YES";
     }

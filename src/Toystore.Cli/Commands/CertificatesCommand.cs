@@ -22,7 +22,7 @@ internal static class CertificatesCommand
             directory,
             nodes,
         };
-        make.Does(terminal, async (parsed, _) =>
+        make.Does(terminal, parsed =>
         {
             var wanted = parsed.GetRequiredValue(nodes).Select(NodeOf).ToList();
             if (wanted.CountBy(node => node.Node).FirstOrDefault(node => node.Value > 1) is { Value: > 1 } twice)
@@ -31,8 +31,8 @@ internal static class CertificatesCommand
             }
 
             var folder = FolderOf(parsed);
-            await PrintAsync(folder.Make(wanted));
-            await terminal.Error.WriteLineAsync(
+            Print(folder.Make(wanted));
+            terminal.Error.WriteLine(
                 $"Give each node its two files and {folder.AuthorityFile}: --peer-certificate {wanted[0].Node}.pem --peer-key "
                     + $"{wanted[0].Node}.key --peer-ca ca.pem. "
                     + "Keep ca.key away from the nodes: anyone who has it can issue a member's certificate."
@@ -40,20 +40,20 @@ internal static class CertificatesCommand
             return ExitCode.Done;
         });
         var renew = new Command("renew", "Renew the certificates of all nodes for a year, with the same keys and names.") { directory };
-        renew.Does(terminal, async (parsed, _) =>
+        renew.Does(terminal, parsed =>
         {
-            await PrintAsync(FolderOf(parsed).Renew());
+            Print(FolderOf(parsed).Renew());
             return ExitCode.Done;
         });
         return new Command("certificates", "Create and renew certificates for TLS between the nodes.") { make, renew };
 
         CertificateFolder FolderOf(ParseResult parsed) => new(parsed.GetRequiredValue(directory).FullName, TimeProvider.System.GetUtcNow());
 
-        async Task PrintAsync(List<(string File, DateTimeOffset End)> issued)
+        void Print(List<(string File, DateTimeOffset End)> issued)
         {
             foreach (var (file, end) in issued)
             {
-                await terminal.Output.WriteLineAsync(
+                terminal.Output.WriteLine(
                     string.Create(CultureInfo.InvariantCulture, $"{file} is valid until {end.UtcDateTime:yyyy-MM-dd}.")
                 );
             }

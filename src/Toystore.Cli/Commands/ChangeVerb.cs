@@ -83,7 +83,7 @@ internal sealed class ChangeVerb(SharedOptions shared, Terminal terminal)
 
         if (lacksYes && report.Plan is not null)
         {
-            await terminal.Error.WriteLineAsync(
+            terminal.Error.WriteLine(
                 "Nothing was changed, because a removal cannot be undone: the data of a removed member counts as lost. "
                     + "Add --yes to confirm, or let the member leave if it still runs."
             );
@@ -125,7 +125,7 @@ internal sealed class ChangeVerb(SharedOptions shared, Terminal terminal)
     {
         if (terminal.Typed)
         {
-            await terminal.Error.WriteAsync($"This cannot be undone. To give up {removal.Region} and these writes, type its name: ");
+            terminal.Error.Write($"This cannot be undone. To give up {removal.Region} and these writes, type its name: ");
             using var typed = new StreamReader(terminal.OpenInput());
             if ((await typed.ReadLineAsync(cancellationToken))?.Trim() == removal.Region)
             {
@@ -133,7 +133,7 @@ internal sealed class ChangeVerb(SharedOptions shared, Terminal terminal)
             }
         }
 
-        await terminal.Error.WriteLineAsync("Nothing was changed, because a removal cannot be undone. Add --yes to confirm.");
+        terminal.Error.WriteLine("Nothing was changed, because a removal cannot be undone. Add --yes to confirm.");
         return false;
     }
 
@@ -167,11 +167,11 @@ internal sealed class ChangeVerb(SharedOptions shared, Terminal terminal)
         if (report.Plan is { Copies: > 0 } plan)
         {
             terminal.Tables.Write(ClusterTables.Of(plan));
-            await terminal.Output.WriteLineAsync(ClusterTables.Sentence(plan));
+            terminal.Output.WriteLine(ClusterTables.Sentence(plan));
         }
 
         await terminal.WarnAsync(report.Plan?.Risks ?? []);
-        await (report.Done ? terminal.Output : terminal.Error).WriteLineAsync(report.Summary);
+        (report.Done ? terminal.Output : terminal.Error).WriteLine(report.Summary);
         return report.Done ? ExitCode.Done : ExitCode.Failed;
     }
 

@@ -199,7 +199,7 @@ internal static class ClusterCommand
             }
 
             terminal.Tables.Write(ClusterTables.Of(report));
-            await terminal.Output.WriteLineAsync(report.Summary);
+            terminal.Output.WriteLine(report.Summary);
             return ExitCode.Done;
         });
         return command;

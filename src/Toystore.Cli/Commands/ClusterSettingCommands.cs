@@ -13,7 +13,7 @@ internal static class ClusterSettingCommands
             using var client = shared.Connect(parsed);
             if ((await client.StatusAsync(cancellationToken)).Settings is not { } settings)
             {
-                await terminal.Error.WriteLineAsync("The cluster has no settings until it is upgraded: see `toystore cluster upgrade`.");
+                terminal.Error.WriteLine("The cluster has no settings until it is upgraded: see `toystore cluster upgrade`.");
                 return ExitCode.Failed;
             }
 
@@ -25,7 +25,7 @@ internal static class ClusterSettingCommands
 
             foreach (var (name, value) in settings)
             {
-                await terminal.Output.WriteLineAsync($"{name} {value}");
+                terminal.Output.WriteLine($"{name} {value}");
             }
 
             return ExitCode.Done;
@@ -62,7 +62,7 @@ internal static class ClusterSettingCommands
         }
         else
         {
-            await (report.Done ? terminal.Output : terminal.Error).WriteLineAsync(report.Summary);
+            (report.Done ? terminal.Output : terminal.Error).WriteLine(report.Summary);
         }
 
         return report.Done ? ExitCode.Done : ExitCode.Failed;

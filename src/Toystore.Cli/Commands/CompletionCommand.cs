@@ -35,9 +35,9 @@ internal static class CompletionCommand
         var shell = new Argument<string>("SHELL") { Description = "bash, zsh or fish." };
         shell.AcceptOnlyFromAmong("bash", "zsh", "fish");
         var command = new Command("completion", "Print a shell completion script for toystore's commands and options.") { shell };
-        command.Does(terminal, async (parsed, _) =>
+        command.Does(terminal, parsed =>
         {
-            await terminal.Output.WriteLineAsync(
+            terminal.Output.WriteLine(
                 parsed.GetValue(shell) switch
                 {
                     "bash" => Bash,

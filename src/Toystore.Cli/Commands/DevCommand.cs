@@ -251,7 +251,7 @@ internal static class DevCommand
             var starts = cluster.FindAll(parsed.GetRequiredValue(id)).Select(member => StartAsync(cluster, member, cancellationToken));
             foreach (var sentence in await Task.WhenAll(starts))
             {
-                await terminal.Output.WriteLineAsync(sentence);
+                terminal.Output.WriteLine(sentence);
             }
 
             return ExitCode.Done;
@@ -278,7 +278,7 @@ internal static class DevCommand
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
             var (member, process) = await DevFaultCommands.Open(parsed, data).AddAsync(cancellationToken);
-            await terminal.Output.WriteLineAsync($"{member.Id} has joined: http://{member.Http} (process {process.Id}).");
+            terminal.Output.WriteLine($"{member.Id} has joined: http://{member.Http} (process {process.Id}).");
             return ExitCode.Done;
         });
         return command;
@@ -288,7 +288,7 @@ internal static class DevCommand
     {
         var id = DevFaultCommands.NodeOrRegion();
         var command = new Command("kill", "Kill a node or region of a local cluster at once (SIGKILL), as if its machine had died.") { id };
-        command.Does(terminal, async (parsed, _) =>
+        command.Does(terminal, parsed =>
         {
             var cluster = DevFaultCommands.Open(parsed, data);
             var layout = cluster.Layout;
@@ -297,12 +297,12 @@ internal static class DevCommand
             {
                 if (layout.RunningNode(member.Id) is not { } running)
                 {
-                    await terminal.Output.WriteLineAsync($"{member.Id} is not running.");
+                    terminal.Output.WriteLine($"{member.Id} is not running.");
                     continue;
                 }
 
                 NodeProcess.Kill(running);
-                await terminal.Output.WriteLineAsync(
+                terminal.Output.WriteLine(
                     $"{member.Id} (process {running.Id}) is killed. Start it again with: {terminal.Command} dev start {name} --data {layout.Root}"
                 );
             }
@@ -329,7 +329,7 @@ internal static class DevCommand
                 StopTimeout,
                 TimeProvider.System
             );
-            await terminal.Output.WriteLineAsync($"The cluster in {layout.Root} is stopped.");
+            terminal.Output.WriteLine($"The cluster in {layout.Root} is stopped.");
             return ExitCode.Done;
         });
         return command;
@@ -376,7 +376,7 @@ internal static class DevCommand
             }
 
             await new StoredCluster(layout, cluster, TimeProvider.System).MakeAsync(cancellationToken);
-            await terminal.Output.WriteLineAsync($"Created {layout.Root}. The expected contents are in {StoredCluster.Expected}.");
+            terminal.Output.WriteLine($"Created {layout.Root}. The expected contents are in {StoredCluster.Expected}.");
             return ExitCode.Done;
         });
         return command;

@@ -29,7 +29,7 @@ internal static class DevFaultCommands
         {
             ids,
         };
-        command.Does(terminal, async (parsed, _) =>
+        command.Does(terminal, parsed =>
         {
             var cluster = Open(parsed, data);
             var names = parsed
@@ -48,7 +48,7 @@ internal static class DevFaultCommands
                 cuts = string.Join(" | ", cluster.Sides.Select(side => string.Join(", ", side.Select(member => member.Id))));
             }
 
-            await terminal.Output.WriteLineAsync($"The network is cut: {cuts}. Clients reach every node. {Undo(cluster, terminal)}");
+            terminal.Output.WriteLine($"The network is cut: {cuts}. Clients reach every node. {Undo(cluster, terminal)}");
             return ExitCode.Done;
         });
         return command;
@@ -62,7 +62,7 @@ internal static class DevFaultCommands
             Description = $"The delay of everything that the node sends, like 200ms. At most {DurationText.Write(LocalCluster.DelayMax)}.",
         };
         var command = new Command("slow", "Slow down the network of a node of a local cluster until dev heal.") { id, delay };
-        command.Does(terminal, async (parsed, _) =>
+        command.Does(terminal, parsed =>
         {
             var cluster = Open(parsed, data);
             var text = parsed.GetRequiredValue(delay);
@@ -72,7 +72,7 @@ internal static class DevFaultCommands
             }
 
             cluster.Slow(parsed.GetRequiredValue(id), late);
-            await terminal.Output.WriteLineAsync(
+            terminal.Output.WriteLine(
                 $"Traffic from {parsed.GetRequiredValue(id)} to other nodes is delayed by {DurationText.Write(late)}. {Undo(cluster, terminal)}"
             );
             return ExitCode.Done;
@@ -90,14 +90,14 @@ internal static class DevFaultCommands
         {
             id,
         };
-        command.Does(terminal, async (parsed, _) =>
+        command.Does(terminal, parsed =>
         {
             var cluster = Open(parsed, data);
             var name = parsed.GetRequiredValue(id);
             foreach (var member in cluster.FindAll(name))
             {
                 var process = cluster.Pause(member.Id);
-                await terminal.Output.WriteLineAsync(
+                terminal.Output.WriteLine(
                     $"{member.Id} (process {process.Id}) is paused. Resume it with: {terminal.Command} dev start {name} --data {cluster.Layout.Root}"
                 );
             }
@@ -110,10 +110,10 @@ internal static class DevFaultCommands
     private static Command Heal(Option<string> data, Terminal terminal)
     {
         var command = new Command("heal", "Undo every dev cut, dev slow and dev pause in a local cluster.");
-        command.Does(terminal, async (parsed, _) =>
+        command.Does(terminal, parsed =>
         {
             Open(parsed, data).Heal();
-            await terminal.Output.WriteLineAsync("Nothing is cut, slow or paused any more.");
+            terminal.Output.WriteLine("Nothing is cut, slow or paused any more.");
             return ExitCode.Done;
         });
         return command;
@@ -133,9 +133,7 @@ internal static class DevFaultCommands
         {
             var node = parsed.GetRequiredValue(id);
             var process = await Open(parsed, data).WipeAsync(node, cancellationToken);
-            await terminal.Output.WriteLineAsync(
-                $"{node} runs on an empty disk (process {process.Id}). The other nodes are restoring its data."
-            );
+            terminal.Output.WriteLine($"{node} runs on an empty disk (process {process.Id}). The other nodes are restoring its data.");
             return ExitCode.Done;
         });
         return command;

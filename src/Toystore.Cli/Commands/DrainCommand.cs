@@ -53,7 +53,7 @@ internal static class DrainCommand
                 && Reasons(status, await cluster.HintsAsync(cancellationToken), id).ToList() is { Count: > 0 } reasons
             )
             {
-                await terminal.Error.WriteLineAsync(
+                terminal.Error.WriteLine(
                     $"{id} should not be drained now: {string.Join("; ", reasons)}. Wait, or add --force if clients can do without it."
                 );
                 return ExitCode.Unavailable;
@@ -69,7 +69,7 @@ internal static class DrainCommand
 
             if (!parsed.GetValue(force) && !await AwaitRestartedAsync(cluster, status, id, cancellationToken))
             {
-                await terminal.Error.WriteLineAsync(
+                terminal.Error.WriteLine(
                     "Another node has not caught up since its restart. A few writes may get an unknown outcome when this one stops."
                 );
             }
@@ -128,7 +128,7 @@ internal static class DrainCommand
         {
             if (time.GetElapsedTime(begun) >= timeout)
             {
-                await terminal.Error.WriteLineAsync(
+                terminal.Error.WriteLine(
                     $"Clients still use {id} after {timeout.TotalSeconds:0.#} s. They are served until it stops; then each may see one request fail, and must send it to another node."
                 );
                 return ExitCode.Unavailable;
@@ -138,7 +138,7 @@ internal static class DrainCommand
             var next = await client.DrainReportAsync(cancellationToken);
             if (!next.Draining)
             {
-                await terminal.Error.WriteLineAsync($"{id} is not drained: it was restarted, or the drain was undone.");
+                terminal.Error.WriteLine($"{id} is not drained: it was restarted, or the drain was undone.");
                 return ExitCode.Failed;
             }
 

@@ -47,7 +47,7 @@ internal static class EventsCommand
                 .ToList();
             if (report.Unknown.Count > 0)
             {
-                await terminal.Error.WriteLineAsync($"{string.Join(", ", report.Unknown)} did not answer.");
+                terminal.Error.WriteLine($"{string.Join(", ", report.Unknown)} did not answer.");
             }
 
             if (parsed.GetValue(shared.Json))
@@ -69,7 +69,7 @@ internal static class EventsCommand
 
             foreach (var (node, said) in events)
             {
-                await terminal.Output.WriteLineAsync(
+                terminal.Output.WriteLine(
                     string.Create(
                         CultureInfo.InvariantCulture,
                         $"{said.At.UtcDateTime:yyyy-MM-dd HH:mm:ss.fff} {node, -4} {said.Level, -11} {said.Area, -10} {said.Number, 4} {SafeText.InOneLine(said.Text)}"

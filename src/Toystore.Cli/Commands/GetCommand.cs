@@ -55,13 +55,13 @@ internal static class GetCommand
             if (outcome is not ReadOutcome.Found found)
             {
                 var (sentence, exitCode) = OutcomeSentences.Of(outcome);
-                await terminal.Error.WriteLineAsync(sentence);
+                terminal.Error.WriteLine(sentence);
                 return exitCode;
             }
 
             if (found.MayBeStale)
             {
-                await terminal.Error.WriteLineAsync(StaleWarning);
+                terminal.Error.WriteLine(StaleWarning);
             }
 
             if (parsed.GetValue(shared.Json))
@@ -72,7 +72,7 @@ internal static class GetCommand
 
             if (found.Values.Count > 1 && !parsed.GetValue(all))
             {
-                await terminal.Error.WriteLineAsync(
+                terminal.Error.WriteLine(
                     $"The key has {found.Values.Count} concurrent values. See them with --all, then replace them: toystore put KEY VALUE --context {found.Context}"
                 );
                 return ExitCode.Conflict;
@@ -110,7 +110,7 @@ internal static class GetCommand
                 if (page.MayBeStale && !mayBeStale)
                 {
                     mayBeStale = true;
-                    await terminal.Error.WriteLineAsync(StaleWarning);
+                    terminal.Error.WriteLine(StaleWarning);
                 }
 
                 foreach (var element in page.Elements)
@@ -133,7 +133,7 @@ internal static class GetCommand
         }
 
         var (sentence, exitCode) = OutcomeSentences.Of(outcome.AsFailure());
-        await terminal.Error.WriteLineAsync(sentence);
+        terminal.Error.WriteLine(sentence);
         return exitCode;
     }
 
@@ -153,7 +153,7 @@ internal static class GetCommand
         {
             var value = found.Values[i];
             var expires = value.ExpiresAt is { } at ? ", expires " + at.ToString("u", CultureInfo.InvariantCulture) : "";
-            await terminal.Error.WriteLineAsync(
+            terminal.Error.WriteLine(
                 $"value {i + 1} of {found.Values.Count}: {value.Bytes.Length} {Figures.Plural(value.Bytes.Length, "byte")}, {value.ContentType ?? "no content type"}{expires}"
             );
             await PrintOneAsync(
@@ -164,11 +164,11 @@ internal static class GetCommand
             );
             if (file is null && !terminal.Live)
             {
-                await terminal.Error.WriteLineAsync();
+                terminal.Error.WriteLine();
             }
         }
 
-        await terminal.Error.WriteLineAsync($"context: {found.Context}");
+        terminal.Error.WriteLine($"context: {found.Context}");
     }
 
     private static Task PrintJsonAsync(Terminal terminal, Key key, ReadOutcome.Found found) =>

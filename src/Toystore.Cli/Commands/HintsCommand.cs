@@ -35,7 +35,7 @@ internal static class HintsCommand
                 terminal.Tables.Write(TableOf(report));
             }
 
-            await terminal.Output.WriteLineAsync(Sentence(report));
+            terminal.Output.WriteLine(Sentence(report));
             return ExitCode.Done;
         });
         return command;
@@ -65,7 +65,7 @@ internal static class HintsCommand
 
                 if (passed >= parsed.GetValue(shared.Timeout))
                 {
-                    await terminal.Error.WriteLineAsync($"Not all hints were delivered in time. {Sentence(report)}");
+                    terminal.Error.WriteLine($"Not all hints were delivered in time. {Sentence(report)}");
                     return ExitCode.Unavailable;
                 }
 

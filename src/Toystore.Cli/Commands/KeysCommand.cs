@@ -107,7 +107,7 @@ internal static class KeysCommand
         else
         {
             Print(terminal.Tables, report);
-            await terminal.Output.WriteLineAsync(report.Summary);
+            terminal.Output.WriteLine(report.Summary);
         }
 
         return report.Done ? ExitCode.Done : ExitCode.Failed;

@@ -61,7 +61,7 @@ internal static class ListCommand
                 if (outcome is not ListOutcome.Page page)
                 {
                     var (sentence, exitCode) = OutcomeSentences.Of(outcome);
-                    await terminal.Error.WriteLineAsync(sentence);
+                    terminal.Error.WriteLine(sentence);
                     return exitCode;
                 }
 
@@ -77,7 +77,7 @@ internal static class ListCommand
                     collected?.Add(shown);
                     if (collected is null)
                     {
-                        await terminal.Output.WriteLineAsync(shown);
+                        terminal.Output.WriteLine(shown);
                     }
                 }
 
@@ -96,7 +96,7 @@ internal static class ListCommand
 
             if (odd > 0 && !parsed.GetValue(encoded))
             {
-                await terminal.Error.WriteLineAsync(
+                terminal.Error.WriteLine(
                     $"{odd} {(odd == 1 ? "key is" : "keys are")} not plain text, and {(leavesOddOut ? "left out" : "shown percent-encoded")}. --encoded shows all keys percent-encoded; get, put and delete accept it too."
                 );
             }

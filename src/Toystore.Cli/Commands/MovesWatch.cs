@@ -33,16 +33,14 @@ internal sealed class MovesWatch(SharedOptions shared, Terminal terminal, ParseR
                 : await DrawAsync(client, epoch, cancellationToken);
         if (end is null)
         {
-            await terminal.Error.WriteLineAsync(
-                "Not all data has moved in time. The moves continue: `toystore cluster moves` shows their progress."
-            );
+            terminal.Error.WriteLine("Not all data has moved in time. The moves continue: `toystore cluster moves` shows their progress.");
             return ExitCode.Unavailable;
         }
 
         // After a progress bar, the summary has not been printed yet.
         if (_said != end.Summary)
         {
-            await terminal.Output.WriteLineAsync(end.Summary);
+            terminal.Output.WriteLine(end.Summary);
         }
 
         return ExitCode.Done;
@@ -113,7 +111,7 @@ internal sealed class MovesWatch(SharedOptions shared, Terminal terminal, ParseR
             }
             else
             {
-                await terminal.Output.WriteLineAsync(report.Summary);
+                terminal.Output.WriteLine(report.Summary);
             }
 
             await terminal.Output.FlushAsync();

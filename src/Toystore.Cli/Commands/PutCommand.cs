@@ -106,7 +106,7 @@ internal static class PutCommand
 
         if (terminal.Typed)
         {
-            await terminal.Error.WriteLineAsync("Type the value. Ctrl-D on a line of its own ends it.");
+            terminal.Error.WriteLine("Type the value. Ctrl-D on a line of its own ends it.");
         }
 
         await using var input = terminal.OpenInput();

@@ -33,16 +33,16 @@ internal static class RegionCommand
             }
             else if (layout is null)
             {
-                await terminal.Output.WriteLineAsync("The cluster has no regions. `toystore region add NAME` makes it the first one.");
+                terminal.Output.WriteLine("The cluster has no regions. `toystore region add NAME` makes it the first one.");
                 if (status.LocalPrefixes is { } prefixes)
                 {
-                    await terminal.Output.WriteLineAsync($"Local prefixes: {Quoted(prefixes)}.");
+                    terminal.Output.WriteLine($"Local prefixes: {Quoted(prefixes)}.");
                 }
             }
             else
             {
                 terminal.Tables.Write(StatusTables.Of(layout));
-                await terminal.Output.WriteLineAsync(string.Join(Environment.NewLine, Sentences(layout)));
+                terminal.Output.WriteLine(string.Join(Environment.NewLine, Sentences(layout)));
             }
 
             return ExitCode.Done;
@@ -127,7 +127,7 @@ internal static class RegionCommand
             var known = parsed.GetValue(remove) ? (await client.StatusAsync(cancellationToken)).LocalPrefixes ?? [] : null;
             if (known?.Contains(change.Prefix) == false)
             {
-                await terminal.Error.WriteLineAsync($"\"{change.Prefix}\" is not a local prefix. Local prefixes: {Quoted(known)}.");
+                terminal.Error.WriteLine($"\"{change.Prefix}\" is not a local prefix. Local prefixes: {Quoted(known)}.");
                 return ExitCode.Failed;
             }
 

@@ -43,7 +43,7 @@ internal static class RepairCommand
             {
                 terminal.Tables.Write(RepairTables.OfMembers(report));
                 terminal.Tables.Write(RepairTables.OfPeers(report));
-                await terminal.Output.WriteLineAsync(Sentence(report));
+                terminal.Output.WriteLine(Sentence(report));
             }
 
             return report.Unknown.Count == 0 ? ExitCode.Done : ExitCode.Unavailable;
@@ -89,7 +89,7 @@ internal static class RepairCommand
 
                 if (passed >= parsed.GetValue(shared.Timeout))
                 {
-                    await terminal.Error.WriteLineAsync(
+                    terminal.Error.WriteLine(
                         $"Not everything was compared in time. {string.Join(" ", missing.Select(pair => WhyNot(pair.Node, pair.Peer)))}"
                     );
                     return ExitCode.Unavailable;
@@ -159,12 +159,12 @@ internal static class RepairCommand
         else
         {
             terminal.Tables.Write(RepairTables.OfPeers(report));
-            await terminal.Output.WriteLineAsync(What(report));
+            terminal.Output.WriteLine(What(report));
         }
 
         if (away.Count > 0)
         {
-            await terminal.Error.WriteLineAsync($"{string.Join(", ", away)} could not be reached, and will be compared when back.");
+            terminal.Error.WriteLine($"{string.Join(", ", away)} could not be reached, and will be compared when back.");
         }
 
         return away.Count == 0 ? ExitCode.Done : ExitCode.Unavailable;

@@ -113,7 +113,7 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
             state.InheritsHalfCollection = parsed.GetValue(_anew) && await AbandonAsync(archive, state, cancellationToken);
         }
 
-        await terminal.Error.WriteLineAsync(
+        terminal.Error.WriteLine(
             $"Backup {backup.Id} of {BackupTexts.Time(backup.Begun)}: {Figures.Count(backup.Summary.Keys, "key")}, {BackupTexts.State(backup.Summary)}."
         );
         await CheckAsync(parsed, archive, backup, target, cancellationToken);
@@ -141,7 +141,7 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
         await BackupProgressBar.ShowAsync(terminal, "Looking for work queues", run.PrepareAsync(cancellationToken), () => run.Searched);
         if (run.StateProblem is { } stateless)
         {
-            await terminal.Error.WriteLineAsync($"{stateless} So this restore cannot be resumed if it is interrupted.");
+            terminal.Error.WriteLine($"{stateless} So this restore cannot be resumed if it is interrupted.");
         }
 
         try
@@ -153,7 +153,7 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
         catch (Exception problem) when (!isDryRun)
         {
             var more = problem is BackupException { IsDamage: true } ? " --skip-damaged" : "";
-            await terminal.Error.WriteLineAsync(
+            terminal.Error.WriteLine(
                 $"The restore is NOT finished: it has processed {Figures.Count(state.Counts.Values.Sum(), "key")}, up to slot {state.Slot}. "
                     + (run.KeepsState ? $"To continue, run the same command with --resume{more}." : "Start it again with --replace.")
             );
@@ -223,7 +223,7 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
             );
         }
 
-        await terminal.Error.WriteLineAsync($"Resuming the restore of {BackupTexts.Time(state.Begun)}: {ordered}.");
+        terminal.Error.WriteLine($"Resuming the restore of {BackupTexts.Time(state.Begun)}: {ordered}.");
         return state;
     }
 
@@ -274,7 +274,7 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
 
         if (!backup.Policies.SequenceEqual(target.Policies))
         {
-            await terminal.Error.WriteLineAsync(
+            terminal.Error.WriteLine(
                 $"The cluster that was backed up had different policies ({string.Join(", ", backup.Policies.DefaultIfEmpty("none"))}) from this one ({string.Join(", ", target.Policies.DefaultIfEmpty("none"))}): concurrent values may appear differently."
             );
         }

@@ -99,7 +99,7 @@ internal static class ServeCommand
 
             if (startNode is null)
             {
-                await terminal.Error.WriteLineAsync("This program was built without a node: use the released toystore to serve.");
+                terminal.Error.WriteLine("This program was built without a node: use the released toystore to serve.");
                 return ExitCode.Failed;
             }
 

@@ -38,7 +38,7 @@ internal static class TopCommand
             var seen = await source.AskAsync(cancellationToken);
             if (seen.Status.Remark is { } remark)
             {
-                await terminal.Error.WriteLineAsync(remark);
+                terminal.Error.WriteLine(remark);
             }
 
             if (seen.Status.Status is null)

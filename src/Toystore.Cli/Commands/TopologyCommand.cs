@@ -38,13 +38,13 @@ internal static class TopologyCommand
             }
             else
             {
-                await terminal.Output.WriteLineAsync(
+                terminal.Output.WriteLine(
                     FormattableString.Invariant(
                         $"topology {report.Epoch ?? "none"} of cluster {report.ClusterId}, N = {report.N}, R = {report.R}, W = {report.W}"
                     )
                 );
                 terminal.Tables.Write(Members(report));
-                await terminal.Output.WriteLineAsync(report.Summary);
+                terminal.Output.WriteLine(report.Summary);
             }
 
             return report.Decides ? ExitCode.Done : ExitCode.Failed;
@@ -106,7 +106,7 @@ internal static class TopologyCommand
             }
             else
             {
-                await (report.Done ? terminal.Output : terminal.Error).WriteLineAsync(report.Summary);
+                (report.Done ? terminal.Output : terminal.Error).WriteLine(report.Summary);
             }
 
             return report.Done ? ExitCode.Done : ExitCode.Failed;

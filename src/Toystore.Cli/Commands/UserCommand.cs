@@ -77,7 +77,7 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
                 report.TakeTokens.Count == 0 ? null : $"Anyone with the token has full access at {string.Join(", ", report.TakeTokens)}.",
                 report.Silent.Count == 0 ? null : $"No answer from {string.Join(", ", report.Silent)}, which may still accept a token.",
             ];
-            await terminal.Output.WriteAsync(string.Concat(notes.OfType<string>().Select(static note => $"{note}\n")));
+            terminal.Output.Write(string.Concat(notes.OfType<string>().Select(static note => $"{note}\n")));
             return ExitCode.Done;
         });
         return command;
@@ -328,8 +328,8 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
                 secret is null ? ""
                 : report.Done ? " The secret is shown only this once:"
                 : " The secret, valid if the change was made, is shown only this once:";
-            await terminal.Error.WriteLineAsync(report.Summary + lead);
-            await terminal.Output.WriteAsync(secret is null ? "" : $"{secret}\n");
+            terminal.Error.WriteLine(report.Summary + lead);
+            terminal.Output.Write(secret is null ? "" : $"{secret}\n");
         }
 
         return report.Done ? ExitCode.Done

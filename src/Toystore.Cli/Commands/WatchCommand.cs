@@ -48,7 +48,7 @@ internal static class WatchCommand
             }
             catch (ToystoreException problem)
             {
-                await terminal.Error.WriteLineAsync(problem.Message);
+                terminal.Error.WriteLine(problem.Message);
                 return problem.IsTransient ? ExitCode.Unavailable : ExitCode.Usage;
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -67,7 +67,7 @@ internal static class WatchCommand
             // A program could not tell the encoded name of one key from the plain name of another.
             if (!asJson && !terminal.Shown && change is WatchEvent.OfKey { Key: var key } && !IsPlain(key))
             {
-                await terminal.Error.WriteLineAsync(
+                terminal.Error.WriteLine(
                     $"The key {KeyArgument.Show(key, encoded: true, out _)} (percent-encoded) is not plain text. Use --json, which can show any key."
                 );
                 return ExitCode.Failed;
@@ -75,13 +75,13 @@ internal static class WatchCommand
 
             if (asJson || change is not WatchEvent.Progress)
             {
-                await terminal.Output.WriteLineAsync(asJson ? JsonOf(change) : LineOf(change));
+                terminal.Output.WriteLine(asJson ? JsonOf(change) : LineOf(change));
                 await terminal.Output.FlushAsync();
             }
             else if (!isWatching)
             {
                 isWatching = true;
-                await terminal.Error.WriteLineAsync("Watching. Ctrl-C stops.");
+                terminal.Error.WriteLine("Watching. Ctrl-C stops.");
             }
         }
 

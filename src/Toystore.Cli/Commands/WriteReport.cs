@@ -37,7 +37,7 @@ internal static class WriteReport
             );
         }
 
-        await terminal.Error.WriteLineAsync(sentence);
+        terminal.Error.WriteLine(sentence);
         return exitCode;
     }
 

@@ -63,17 +63,15 @@ internal sealed class DevSupervisor(Terminal terminal, DevLayout layout, DevClus
         {
             if (unready is { IsGone: true })
             {
-                await terminal.Output.WriteLineAsync(unready.Problem);
+                terminal.Output.WriteLine(unready.Problem);
                 NodeProcess.Terminate(_seen[member.Id]!);
                 _seen.Remove(member.Id);
                 _gone.Add(member.Id);
             }
             else if (unready is not null)
             {
-                await terminal.Error.WriteLineAsync(
-                    $"{member.Id} did not start: {unready.Problem}. The end of {layout.LogFile(member.Id)}:"
-                );
-                await terminal.Error.WriteLineAsync(string.Join('\n', LogEnd(member.Id).Select(line => "  " + line)));
+                terminal.Error.WriteLine($"{member.Id} did not start: {unready.Problem}. The end of {layout.LogFile(member.Id)}:");
+                terminal.Error.WriteLine(string.Join('\n', LogEnd(member.Id).Select(line => "  " + line)));
             }
         }
 
@@ -158,14 +156,14 @@ internal sealed class DevSupervisor(Terminal terminal, DevLayout layout, DevClus
                 _seen[member.Id] = now;
                 if (before is not null && now != before)
                 {
-                    await terminal.Output.WriteLineAsync(
+                    terminal.Output.WriteLine(
                         $"{member.Id} (process {before.Id}) has exited. Its log: {layout.LogFile(member.Id)}. Start it again with: {terminal.Command} dev start {member.Id}{DataFlag}"
                     );
                 }
 
                 if (now is not null && now != before)
                 {
-                    await terminal.Output.WriteLineAsync($"{member.Id} {(isNew ? "was added" : "runs again")} (process {now.Id}).");
+                    terminal.Output.WriteLine($"{member.Id} {(isNew ? "was added" : "runs again")} (process {now.Id}).");
                 }
             }
         }
@@ -177,13 +175,13 @@ internal sealed class DevSupervisor(Terminal terminal, DevLayout layout, DevClus
         var running = members.Select(member => layout.RunningNode(member.Id)).OfType<ProcessMark>().ToList();
         if (running.Count > 0)
         {
-            await terminal.Output.WriteLineAsync($"Stopping {running.Count} {Figures.Plural(running.Count, "node")}.");
+            terminal.Output.WriteLine($"Stopping {running.Count} {Figures.Plural(running.Count, "node")}.");
         }
 
         var killed = await NodeProcess.StopAllAsync(running, StopTimeout, time);
         if (killed > 0)
         {
-            await terminal.Error.WriteLineAsync(
+            terminal.Error.WriteLine(
                 $"Killed {killed} {Figures.Plural(killed, "node")} that did not stop within {StopTimeout.TotalSeconds:0} s."
             );
         }

@@ -55,7 +55,7 @@ internal sealed class Readiness : IDisposable
                 var isStalled = last.StartsWith(UpgradeProblem, StringComparison.Ordinal) && time.GetElapsedTime(begun) >= UpgradeQuietFor;
                 if (isStalled && Interlocked.Increment(ref _upgradeNotices) == 1)
                 {
-                    await Notices.WriteLineAsync($"{member.Id} at {member.Http} is not ready yet. {last}");
+                    Notices.WriteLine($"{member.Id} at {member.Http} is not ready yet. {last}");
                 }
             }
             catch (Exception e)

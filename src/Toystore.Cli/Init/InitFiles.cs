@@ -58,13 +58,13 @@ internal sealed class InitFiles(string directory)
         listed.Add((GitIgnore, "keeps the secrets and backups out of git"));
         if (plan.UsesTls)
         {
-            await WriteCertificatesAsync(plan, terminal);
+            WriteCertificates(plan, terminal);
         }
 
         await WriteAndListAsync(files, listed, terminal, cancellationToken);
         string?[] steps = [plan.Program.Preface + run.Next, LastSteps.Connect(plan, directory), client?.Next, LastSteps.Finish(plan)];
-        await terminal.Output.WriteLineAsync($"\n{string.Join("\n\n", steps.OfType<string>())}");
-        await WarnAsync(plan, terminal);
+        terminal.Output.WriteLine($"\n{string.Join("\n\n", steps.OfType<string>())}");
+        Warn(plan, terminal);
     }
 
     /// <summary>Writes only the files of a run, replacing any that exist, then prints a list of them and the next steps.</summary>
@@ -72,7 +72,7 @@ internal sealed class InitFiles(string directory)
     {
         Directory.CreateDirectory(directory);
         await WriteAndListAsync(run.Files, [.. run.Files.Select(static file => (file.Name, file.Purpose))], terminal, cancellationToken);
-        await terminal.Output.WriteLineAsync($"\n{run.Next}");
+        terminal.Output.WriteLine($"\n{run.Next}");
     }
 
     /// <summary>Returns a path as one word of a shell command, in quotes if it needs them.</summary>
@@ -95,18 +95,18 @@ internal sealed class InitFiles(string directory)
 
         DurableFile.SyncAll(directory);
         var width = listed.Max(file => file.Name.Length);
-        await terminal.Output.WriteLineAsync($"Written to {directory}:");
+        terminal.Output.WriteLine($"Written to {directory}:");
         foreach (var (name, purpose) in listed)
         {
-            await terminal.Output.WriteLineAsync($"  {name.PadRight(width)}  {purpose}");
+            terminal.Output.WriteLine($"  {name.PadRight(width)}  {purpose}");
         }
     }
 
-    private static async Task WarnAsync(InitPlan plan, Terminal terminal)
+    private static void Warn(InitPlan plan, Terminal terminal)
     {
         if (!plan.UsesTls)
         {
-            await terminal.Error.WriteLineAsync(
+            terminal.Error.WriteLine(
                 "Traffic is not encrypted: the token and your data travel in plain text. "
                     + "To encrypt it, run this command again with --tls --force before you start the nodes."
             );
@@ -114,12 +114,12 @@ internal sealed class InitFiles(string directory)
 
         foreach (var region in plan.Layout.All.Where(region => plan.RegionOfHost.Count(name => name == region.Name) < region.Copies))
         {
-            await terminal.Error.WriteLineAsync($"With fewer than three nodes, {region.Name} has no quorum while one is down.");
+            terminal.Error.WriteLine($"With fewer than three nodes, {region.Name} has no quorum while one is down.");
         }
 
         if (plan.Layout.IsEmpty && plan.Hosts.Count < InitPlan.NodesDefault)
         {
-            await terminal.Error.WriteLineAsync("With fewer than three nodes, the cluster accepts no writes while one is down.");
+            terminal.Error.WriteLine("With fewer than three nodes, the cluster accepts no writes while one is down.");
         }
     }
 
@@ -138,7 +138,7 @@ internal sealed class InitFiles(string directory)
     }
 
     // An old authority may have signed certificates that are still in use, so even --force keeps it.
-    private async Task WriteCertificatesAsync(InitPlan plan, Terminal terminal)
+    private void WriteCertificates(InitPlan plan, Terminal terminal)
     {
         var path = Path.Combine(directory, InitCertificates.Folder);
         var now = TimeProvider.System.GetUtcNow();
@@ -146,7 +146,7 @@ internal sealed class InitFiles(string directory)
         {
             var old = FormattableString.Invariant($"{path}-was-{now:yyyyMMdd'T'HHmmss.fff'Z'}");
             Directory.Move(path, old);
-            await terminal.Error.WriteLineAsync($"The old certificates were moved to {old}.");
+            terminal.Error.WriteLine($"The old certificates were moved to {old}.");
         }
 
         InitCertificates.Write(plan, path, now);

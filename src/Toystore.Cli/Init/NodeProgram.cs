@@ -28,7 +28,7 @@ internal sealed record NodeProgram(string? Folder)
             ? ""
             : """
                 The nodes need the program for Linux. Unzip the package Toystore.Cli.linux-x64 from the NuGet source of this tool.
-                PROGRAM below is its folder tools/net10.0/linux-x64. For Arm, it is linux-arm64 in both names.
+                PROGRAM below is its folder tools/net11.0/linux-x64. For Arm, it is linux-arm64 in both names.
 
 
                 """;

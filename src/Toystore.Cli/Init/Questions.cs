@@ -33,7 +33,7 @@ internal sealed class Questions(Terminal terminal) : IDisposable
         var missing = $"{question} There is no terminal to prompt on: answer with a flag, such as {flag}.";
         while (terminal.Typed)
         {
-            await terminal.Error.WriteAsync($"{question} {(usual is null ? "" : $"[{usual}] ")}");
+            terminal.Error.Write($"{question} {(usual is null ? "" : $"[{usual}] ")}");
             _typed ??= new StreamReader(terminal.OpenInput());
             var line = await _typed.ReadLineAsync(cancellationToken)
                 ?? throw new UsageException(Environment.NewLine + "Nothing was written.");
@@ -43,7 +43,7 @@ internal sealed class Questions(Terminal terminal) : IDisposable
             }
             catch (UsageException e)
             {
-                await terminal.Error.WriteLineAsync(e.Message);
+                terminal.Error.WriteLine(e.Message);
             }
         }
 

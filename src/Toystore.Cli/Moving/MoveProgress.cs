@@ -52,7 +52,7 @@ internal static class MoveProgress
                 report.Remarks,
                 Stopped = stopped,
             };
-            await output.WriteLineAsync(Json.Text(document));
+            output.WriteLine(Json.Text(document));
         }
         else
         {
@@ -60,7 +60,7 @@ internal static class MoveProgress
             await terminal.WarnAsync(stopped is null ? lines : lines.Append(stopped));
             var expired = tally.Skipped == 0 ? "" : $", {tally.Skipped} expired";
             var failed = leftOut.Count == 0 ? "" : $", {leftOut.Sum(static lost => lost.Count)} LEFT OUT (listed on standard error)";
-            await output.WriteLineAsync($"{(stopped is null ? "" : "STOPPED after ")}{tally.Summary(seconds)}{expired}{failed}");
+            output.WriteLine($"{(stopped is null ? "" : "STOPPED after ")}{tally.Summary(seconds)}{expired}{failed}");
         }
 
         return exitCode ?? (leftOut.Count == 0 ? ExitCode.Done : ExitCode.Failed);

@@ -97,10 +97,10 @@ internal static class ControlCommands
                 await terminal.PrintAsync(asJson, new { change.Queue }, $"The {change.Subject} {change.Result}.");
                 return ExitCode.Done;
             case ChangeOutcome.NotFound:
-                await terminal.Error.WriteLineAsync($"The queue {change.Queue} has no {change.Subject}. `toystore queue show` lists them.");
+                terminal.Error.WriteLine($"The queue {change.Queue} has no {change.Subject}. `toystore queue show` lists them.");
                 return ExitCode.NotFound;
             case ChangeOutcome.InUse:
-                await terminal.Error.WriteLineAsync($"A host has had the {change.Subject} within two minutes. Remove it there first.");
+                terminal.Error.WriteLine($"A host has had the {change.Subject} within two minutes. Remove it there first.");
                 return ExitCode.Conflict;
             default:
                 throw new InvalidOperationException($"an unknown outcome: {outcome}");

@@ -33,12 +33,12 @@ internal static class DeadLetterCommands
 
             foreach (var letter in letters)
             {
-                await terminal.Output.WriteLineAsync(TextOf(letter));
+                terminal.Output.WriteLine(TextOf(letter));
             }
 
             var count = (await queue.CountAsync(cancellationToken)).Dead;
             var more = count > letters.Count ? " --limit shows more of them." : "";
-            await terminal.Output.WriteLineAsync($"The queue {queue.Name} has {DeadLetters(count)}.{more}");
+            terminal.Output.WriteLine($"The queue {queue.Name} has {DeadLetters(count)}.{more}");
             return ExitCode.Done;
         });
         return command;
@@ -71,7 +71,7 @@ internal static class DeadLetterCommands
             var queue = await choice.FindAsync(parsed, client, cancellationToken);
             if (one is not null && !await queue.TakeAsync(script, one, cancellationToken))
             {
-                await terminal.Error.WriteLineAsync($"The queue {queue.Name} has no dead letter {one}.");
+                terminal.Error.WriteLine($"The queue {queue.Name} has no dead letter {one}.");
                 return ExitCode.NotFound;
             }
 

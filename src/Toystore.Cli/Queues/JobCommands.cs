@@ -34,7 +34,7 @@ internal static class JobCommands
             terminal.Tables.Write(TextTable.Of(["job", "type", "due", "attempts", "last error"], jobs, RowOf));
             if (hasMore)
             {
-                await terminal.Output.WriteLineAsync("There are more. --limit shows them.");
+                terminal.Output.WriteLine("There are more. --limit shows them.");
             }
 
             return ExitCode.Done;
@@ -56,7 +56,7 @@ internal static class JobCommands
             var wanted = parsed.GetRequiredValue(id);
             if (wanted.Length == 0 || await queue.FindAsync(wanted, payloadBytesMax: 0, cancellationToken) is not { } job)
             {
-                await terminal.Error.WriteLineAsync(
+                terminal.Error.WriteLine(
                     $"The queue {queue.Name} has no job {wanted}. It remembers a completed job only for its DeduplicationWindow."
                 );
                 return ExitCode.NotFound;
@@ -98,7 +98,7 @@ internal static class JobCommands
             var job = parsed.GetRequiredValue(id);
             if (job.Length == 0 || !await queue.TakeAsync(script, job, cancellationToken))
             {
-                await terminal.Error.WriteLineAsync($"The queue {queue.Name} has no {states} job {job}.");
+                terminal.Error.WriteLine($"The queue {queue.Name} has no {states} job {job}.");
                 return ExitCode.NotFound;
             }
 

@@ -75,7 +75,7 @@ internal static class QueueCommand
             }
 
             WriteCounts(terminal, [summary]);
-            await WriteHostsAsync(terminal, summary);
+            WriteHosts(terminal, summary);
             WriteSchedules(terminal, schedules);
             return ExitCode.Done;
         });
@@ -109,7 +109,7 @@ internal static class QueueCommand
             _ => "",
         };
 
-    private static async Task WriteHostsAsync(Terminal terminal, Summary queue)
+    private static void WriteHosts(Terminal terminal, Summary queue)
     {
         if (queue.Hosts.Count > 0)
         {
@@ -122,12 +122,12 @@ internal static class QueueCommand
 
         foreach (var type in queue.Types.Except(queue.Hosts.SelectMany(static host => host.Types)))
         {
-            await terminal.Output.WriteLineAsync($"The type {SafeText.InOneLine(type)} is registered, but no running host has it.");
+            terminal.Output.WriteLine($"The type {SafeText.InOneLine(type)} is registered, but no running host has it.");
         }
 
         foreach (var (type, count) in queue.Stranded)
         {
-            await terminal.Output.WriteLineAsync($"No running host can run {Figures.Count(count, "job")} of {SafeText.InOneLine(type)}.");
+            terminal.Output.WriteLine($"No running host can run {Figures.Count(count, "job")} of {SafeText.InOneLine(type)}.");
         }
     }
 

@@ -23,9 +23,7 @@ internal static class NodeHost
     {
         if ((settings.ListenHttp ?? settings.Self.Http) is not { } http)
         {
-            await error.WriteLineAsync(
-                $"{settings.Id} has no HTTP address: give its member an http entry, or start it with --http HOST:PORT."
-            );
+            error.WriteLine($"{settings.Id} has no HTTP address: give its member an http entry, or start it with --http HOST:PORT.");
             return ExitCode.Usage;
         }
 
@@ -34,7 +32,7 @@ internal static class NodeHost
         {
             while (await ServeAsync(settings, http, cancellationToken) is { } free)
             {
-                await error.WriteLineAsync($"Another node has joined as {settings.Id}, so this one joins as {free}.");
+                error.WriteLine($"Another node has joined as {settings.Id}, so this one joins as {free}.");
                 new OwnId(settings.DataDirectory).Write(free);
                 settings = settings with
                 {
@@ -47,12 +45,12 @@ internal static class NodeHost
         }
         catch (OptionsValidationException problems)
         {
-            await error.WriteLineAsync(string.Join('\n', problems.Failures));
+            error.WriteLine(string.Join('\n', problems.Failures));
             return ExitCode.Usage;
         }
         catch (Exception problem) when (problem is StoreException or IOException)
         {
-            await error.WriteLineAsync(problem.Message);
+            error.WriteLine(problem.Message);
             return ExitCode.Failed;
         }
     }

@@ -90,7 +90,7 @@ internal sealed class StatusWatch(Terminal terminal, StatusSource source, TimeSp
             var seen = await source.AskAsync(cancellationToken);
             if (seen.Remark is { } remark && remark != _remark)
             {
-                await terminal.Error.WriteLineAsync(remark);
+                terminal.Error.WriteLine(remark);
             }
 
             _remark = seen.Remark ?? "";

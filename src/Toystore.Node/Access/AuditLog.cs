@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Toystore.Core;
 using Toystore.Core.Access;
 using Toystore.Node.Runtime;
+using Toystore.Queues;
 
 namespace Toystore.Node.Access;
 
@@ -179,10 +180,7 @@ internal sealed class AuditLog(string node, AuditOptions options, AuditFiles? fi
             writing = _writing;
         }
 
-        if (!writing.IsCompleted)
-        {
-            await Task.WhenAny(writing, Task.Delay(WaitTimeout, time));
-        }
+        await writing.EndsWithinAsync(WaitTimeout, time);
     }
 
     // The caller holds the lock.

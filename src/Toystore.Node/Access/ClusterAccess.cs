@@ -5,6 +5,7 @@ using Toystore.Core.Access;
 using Toystore.Core.Placement;
 using Toystore.Node.Changes;
 using Toystore.Node.Peers.Messages;
+using Toystore.Queues;
 
 namespace Toystore.Node.Access;
 
@@ -126,7 +127,7 @@ internal sealed class ClusterAccess(
     public async Task<bool> LogOutAsync(SessionId session)
     {
         var agreeing = AgreeAsync();
-        await Task.WhenAny(agreeing, Task.Delay(LogOutTimeout, time));
+        await agreeing.EndsWithinAsync(LogOutTimeout, time);
         var outcome = agreeing.IsCompletedSuccessfully ? await agreeing : default(OrderOutcome?);
         if (outcome is { Problem: null, Epoch: var epoch })
         {

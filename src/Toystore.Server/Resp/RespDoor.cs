@@ -11,6 +11,7 @@ using Toystore.Node.Publishing;
 using Toystore.Node.Routing;
 using Toystore.Node.Runtime;
 using Toystore.Node.Sockets;
+using Toystore.Queues;
 using Toystore.Server.Access;
 
 namespace Toystore.Server.Resp;
@@ -226,7 +227,7 @@ internal sealed class RespDoor : ConnectionHandler
     private Task? FetchScriptsAsync() =>
         _scriptsFetched ??=
             _sentinel is not null || _node is null ? Task.CompletedTask
-            : _node.SharedScripts is { } scripts ? Task.WhenAny(scripts.FetchAsync(), Task.Delay(ScriptsWaitMax, _time))
+            : _node.SharedScripts is { } scripts ? scripts.FetchAsync().EndsWithinAsync(ScriptsWaitMax, _time)
             : null;
 
     // A client that connects before the node knows its cluster's mode may select a database that the other nodes refuse.

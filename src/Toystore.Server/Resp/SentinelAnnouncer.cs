@@ -1,6 +1,7 @@
 using System.Text;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
+using Toystore.Queues;
 using static System.FormattableString;
 
 namespace Toystore.Server.Resp;
@@ -34,7 +35,7 @@ internal sealed class SentinelAnnouncer(RespSession session, SentinelSurvey surv
             {
                 await AnnounceChangesAsync(_known);
             }
-        } while (await Task.WhenAny(left, Task.Delay(Interval, time)) != left);
+        } while (!await left.EndsWithinAsync(Interval, time));
     }
 
     private static string AddressOf(RedisNode node) => Invariant($"{node.Host} {node.Port}");

@@ -1,6 +1,7 @@
 using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Node.Operators;
+using Toystore.Queues;
 
 namespace Toystore.Server.Resp;
 
@@ -71,7 +72,7 @@ internal sealed class SentinelSurvey(string self, ServerRole role, ToystoreNode?
     public Task ReferAsync(RespSession session, IEnumerable<RedisNode> members, RedisNode master) =>
         WaitBrieflyAsync(Task.WhenAll(members.Select(member => role.Nodes.ReferAsync(session, member, master))));
 
-    private Task WaitBrieflyAsync(Task task) => task.IsCompleted ? task : Task.WhenAny(task, Task.Delay(WaitMax, time));
+    private Task WaitBrieflyAsync(Task task) => task.IsCompleted ? task : task.EndsWithinAsync(WaitMax, time);
 
     private async Task RefreshAsync(RespSession session)
     {

@@ -4,8 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Toystore.Storage.Rocks;
 
 /// <summary>
-/// Syncs files to the disk, and throws if that fails. On Unix, .NET 10's <c>FlushToDisk</c> and <c>Flush(true)</c> return normally when
-/// <c>fsync</c> fails, so <c>BannedSymbols.txt</c> forbids them.
+/// Syncs files to the disk, and throws if that fails. On Unix, <c>FlushToDisk</c> and <c>Flush(true)</c> return normally when
+/// <c>fsync</c> says that the file system has become read-only, so <c>BannedSymbols.txt</c> forbids them.
 /// </summary>
 internal static partial class FileSync
 {

@@ -35,7 +35,7 @@ public sealed class BenchTests : RealProcessTests
                 ]
             );
 
-        var report = JsonDocument.Parse(result.Expect(0).Output).RootElement;
+        var report = JsonElement.Parse(result.Expect(0).Output);
         Assert.Equal(0, report.GetProperty("failed").GetInt64());
         Assert.Empty(report.GetProperty("errors").EnumerateObject());
         Assert.Equal(0, report.GetProperty("misses").GetInt64());

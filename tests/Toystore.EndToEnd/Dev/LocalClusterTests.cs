@@ -43,9 +43,9 @@ public abstract class LocalClusterTests : RealProcessTests
     /// <summary>Its founders, and where each listens for HTTP.</summary>
     protected List<(string Id, string Http)> Members() =>
         [
-            .. JsonDocument
+            .. JsonElement
                 .Parse(File.ReadAllText(Path.Combine(Data, "cluster.json")))
-                .RootElement.GetProperty("members")
+                .GetProperty("members")
                 .EnumerateArray()
                 .Select(member => (member.GetProperty("id").GetString()!, member.GetProperty("http").GetString()!)),
         ];

@@ -51,7 +51,7 @@ public sealed partial class SnippetTests
     private static readonly Lazy<CSharpCompilation> Libraries = new(static () =>
     {
         var ours = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator);
-        var hosting = ((string[])["Aspire.Hosting.dll", "Toystore.Aspire.Hosting.dll"]).Select(static name =>
+        var hosting = ((string[])["Aspire.Hosting.dll", "Aspire.Hosting.Dotnet.dll", "Toystore.Aspire.Hosting.dll"]).Select(static name =>
             Path.Combine(Path.GetDirectoryName(Dotnet.AppHostDll)!, name)
         );
         var usings = string.Concat(Namespaces.Split([' ', '\n']).Select(static name => $"global using {name};\n"));

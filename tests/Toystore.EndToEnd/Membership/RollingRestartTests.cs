@@ -46,7 +46,7 @@ public sealed class RollingRestartTests : RealProcessTests
             await node.StartAsync(Cancel);
             (await other.RunAsync("hints", "wait")).Expect(0);
 
-            var report = JsonDocument.Parse((await bench.EndAsync(Cancel)).Expect(0).Output).RootElement;
+            var report = JsonElement.Parse((await bench.EndAsync(Cancel)).Expect(0).Output);
             Assert.Equal((0, 0), (report.GetProperty("failed").GetInt64(), report.GetProperty("errors").EnumerateObject().Count()));
             await RealCluster.UntilStatusAsync(other, "all is well", status => status.Healthy, Cancel);
         }

@@ -37,7 +37,7 @@ public sealed class FolderTests : RealProcessTests
         await UntilWrittenAsync(cluster, import, files.Count / 2);
         Assert.True(import.IsRunning, "The import ended before the node was back.");
         await cluster[3].StartAsync(Cancel);
-        var imported = JsonDocument.Parse((await import.EndAsync(Cancel)).Expect(0).Output).RootElement;
+        var imported = JsonElement.Parse((await import.EndAsync(Cancel)).Expect(0).Output);
         Assert.Equal(files.Count, imported.GetProperty("files").GetInt32());
         Assert.Equal(files.Sum(file => new FileInfo(Path.Combine(folder, file)).Length), imported.GetProperty("bytes").GetInt64());
         Assert.Equal(0, imported.GetProperty("failures").GetArrayLength());

@@ -22,7 +22,7 @@ public sealed class PackTests : RealProcessTests
         )
         {
             Assert.DoesNotContain(tool.Entries, static file => file.Name is "rocksdb.dll" or "librocksdb.dylib");
-            Assert.Contains(tool.Entries, static file => file.FullName == $"tools/net10.0/{RuntimeInformation.RuntimeIdentifier}/toystore"); // as init says
+            Assert.Contains(tool.Entries, static file => file.FullName == $"tools/net11.0/{RuntimeInformation.RuntimeIdentifier}/toystore"); // as init says
         }
 
         await RunAsync(Dotnet.Host, "tool", "install", "Toystore.Cli", "--add-source", feed, "--tool-path", Path.Combine(Root, "tool"));

@@ -78,7 +78,7 @@ public sealed partial class PackageFeed : IAsyncLifetime
             """
             <Project>
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>enable</Nullable>
                 <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
@@ -129,7 +129,7 @@ public sealed partial class PackageFeed : IAsyncLifetime
     }
 
     /// <summary>Returns the folder into which the program of a README is built.</summary>
-    internal string OutputOf(string package) => Path.Combine(_root, package, "bin", "Debug", "net10.0");
+    internal string OutputOf(string package) => Path.Combine(_root, package, "bin", "Debug", "net11.0");
 
     /// <summary>Starts the program of a README, in its own folder.</summary>
     internal RunningProcess Start(string package, params string[] words) =>

@@ -109,16 +109,16 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
     [InlineData("Toystore.Abstractions")]
     [InlineData("Toystore.Client")]
     [InlineData("Toystore.Commands")]
-    [InlineData("Toystore.EntityFrameworkCore")]
+    [InlineData("Toystore.EntityFrameworkCore", "10.0.0")] // the newest version that MySQL has providers for
     [InlineData("Toystore.Storage")]
-    public void A_library_asks_for_no_update_of_a_package_that_comes_with_NET_10(string package)
+    public void A_library_asks_for_no_update_of_a_package_that_comes_with_NET(string package, string version = "11.0.0")
     {
         using var files = ZipFile.OpenRead(Path.Combine(feed.Packages, $"{package}.{PackageFeed.Version}.nupkg"));
         using var manifest = files.GetEntry($"{package}.nuspec")!.Open();
         var dependencies = XDocument.Load(manifest).Descendants().Where(static each => each.Name.LocalName == "dependency").ToList();
         Assert.NotEmpty(dependencies);
-        Assert.All(dependencies.Where(static each => each.Attribute("id")!.Value.Split('.')[0] is "Microsoft" or "System"), static each =>
-            Assert.Equal("10.0.0", each.Attribute("version")!.Value)
+        Assert.All(dependencies.Where(static each => each.Attribute("id")!.Value.Split('.')[0] is "Microsoft" or "System"), each =>
+            Assert.Equal(version, each.Attribute("version")!.Value)
         );
     }
 

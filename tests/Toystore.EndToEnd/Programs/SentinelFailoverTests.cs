@@ -123,13 +123,18 @@ public sealed class SentinelFailoverTests : LocalClusterTests
                 catch (Exception failure)
                     when (failure is RedisException or TimeoutException or ObjectDisposedException or RedisCommandException)
                 {
-                    Assert.True(outage.Elapsed < OutageMax, $"{redis.Configuration}: {failure}");
+                    Assert.True(
+                        outage.Elapsed < OutageMax,
+                        $"{ConfigurationOptions.Parse(redis.Configuration).ToString(includePassword: false)}: {failure}"
+                    );
                     return false;
                 }
             },
             Cancel
         );
-        TestContext.Current.TestOutputHelper?.WriteLine($"{redis.Configuration} writes after {outage.Elapsed}.");
+        TestContext.Current.TestOutputHelper?.WriteLine(
+            $"{ConfigurationOptions.Parse(redis.Configuration).ToString(includePassword: false)} writes after {outage.Elapsed}."
+        );
     }
 
     private string Addresses(IEnumerable<int> nodes, int ports) =>

@@ -31,7 +31,7 @@ public sealed class SiblingTests : RealProcessTests
         }
 
         var merged = await cluster[3].RunAsync("get", "cart", "--json");
-        var context = JsonDocument.Parse(merged.Expect(6).Output).RootElement.GetProperty("context").GetString()!;
+        var context = JsonElement.Parse(merged.Expect(6).Output).GetProperty("context").GetString()!;
         (await cluster[3].RunAsync("put", "cart", "eggs and milk", "--context", context)).Expect(0);
 
         foreach (var node in cluster.Nodes)
@@ -47,7 +47,7 @@ public sealed class SiblingTests : RealProcessTests
         using var http = new HttpClient();
         using var answer = await http.GetAsync(new Uri(node.Http, "/v1/keys/cart"), Cancel);
         Assert.Equal(HttpStatusCode.MultipleChoices, answer.StatusCode);
-        var values = JsonDocument.Parse(await answer.Content.ReadAsStringAsync(Cancel)).RootElement.GetProperty("values").EnumerateArray();
+        var values = JsonElement.Parse(await answer.Content.ReadAsStringAsync(Cancel)).GetProperty("values").EnumerateArray();
         Assert.Equal(
             ["eggs", "milk"],
             values.Select(value => Encoding.UTF8.GetString(value.GetProperty("bytes").GetBytesFromBase64())).Order()

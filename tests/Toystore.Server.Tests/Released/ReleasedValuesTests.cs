@@ -131,7 +131,7 @@ public sealed class ReleasedValuesTests
 
     private static IApplication ApplicationOf(string release) => ReleasedLibraries.Create<IApplication>(Sources.Root, release, "Values");
 
-    private static JsonTypeInfo<T> TypeOf<T>(JsonSerializerOptions options) => (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
+    private static JsonTypeInfo<T> TypeOf<T>(JsonSerializerOptions options) => options.GetTypeInfo<T>();
 
     private static IDistributedCache CacheOn(IToystore store) =>
         new ServiceCollection()

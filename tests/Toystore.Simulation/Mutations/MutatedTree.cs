@@ -42,7 +42,7 @@ internal sealed class MutatedTree : IDisposable
 
     /// <summary>The program that was built: <see cref="SeedHunt"/>.</summary>
     public string Program =>
-        Path.Combine(Directory, "tests", "Toystore.Simulation", "bin", "Release", "net10.0", "Toystore.Simulation.dll");
+        Path.Combine(Directory, "tests", "Toystore.Simulation", "bin", "Release", "net11.0", "Toystore.Simulation.dll");
 
     /// <summary>The directory with the solution in it, above this program.</summary>
     /// <exception cref="PlantingException">There is none.</exception>

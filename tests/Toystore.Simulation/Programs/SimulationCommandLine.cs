@@ -141,10 +141,10 @@ internal sealed class SimulationCommandLine
         {
             foreach (var error in parsed.Errors)
             {
-                await _terminal.Error.WriteLineAsync(error.Message);
+                _terminal.Error.WriteLine(error.Message);
             }
 
-            await _terminal.Error.WriteLineAsync("Try --help.");
+            _terminal.Error.WriteLine("Try --help.");
             return ExitCode.Usage;
         }
 
@@ -214,7 +214,7 @@ internal sealed class SimulationCommandLine
                 }
                 catch (UsageException e)
                 {
-                    await _terminal.Error.WriteLineAsync(e.Message);
+                    _terminal.Error.WriteLine(e.Message);
                     return ExitCode.Usage;
                 }
                 finally

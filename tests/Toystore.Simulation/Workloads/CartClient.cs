@@ -9,7 +9,7 @@ namespace Toystore.Simulation.Workloads;
 /// <summary>An application that hosts a node and keeps shopping carts in it, with the README's update that merges.</summary>
 internal sealed class CartClient(World world, string name)
 {
-    private static readonly JsonTypeInfo<string[]> Items = (JsonTypeInfo<string[]>)JsonSerializerOptions.Web.GetTypeInfo(typeof(string[]));
+    private static readonly JsonTypeInfo<string[]> Items = JsonSerializerOptions.Web.GetTypeInfo<string[]>();
 
     private readonly Random _jitter = new(name.Sum(static letter => letter));
     private int _items;

@@ -43,7 +43,7 @@ internal sealed class DirectoryReport
         await PrintAsync(terminal, json, TimeProvider.System.GetElapsedTime(begun).TotalSeconds);
         if (stopped is not null)
         {
-            await terminal.Error.WriteLineAsync(stopped.Message);
+            terminal.Error.WriteLine(stopped.Message);
         }
 
         return stopped?.ExitCode ?? (_failures.IsEmpty ? ExitCode.Done : ExitCode.Failed);
@@ -81,7 +81,7 @@ internal sealed class DirectoryReport
         await terminal.WarnAsync(failures.Select(static failure => $"{failure.File}: {failure.Reason}"));
         var links = Tally.Skipped == 0 ? "" : $", {Tally.Skipped} skipped (links, special files, expired collections and skipped queues)";
         var failed = failures.Count == 0 ? "" : $", {failures.Count} FAILED (listed on standard error)";
-        await terminal.Output.WriteLineAsync($"{Tally.Summary(seconds)}{links}{failed}");
+        terminal.Output.WriteLine($"{Tally.Summary(seconds)}{links}{failed}");
     }
 
     private sealed record Failure(string File, string Reason);

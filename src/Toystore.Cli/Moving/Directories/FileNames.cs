@@ -87,7 +87,7 @@ internal static class FileNames
             var status = Rune.DecodeFromUtf8(segment, out var rune, out var length);
             if (status == System.Buffers.OperationStatus.Done && (!rune.IsBmp || !Excluded.Contains((char)rune.Value)))
             {
-                name.Append(rune.ToString());
+                name.Append(rune);
             }
             else
             {

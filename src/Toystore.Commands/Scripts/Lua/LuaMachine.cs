@@ -205,7 +205,7 @@ internal partial class LuaMachine(Budget budget, LuaTable globals, ulong seed)
     public LuaException Error(Site? site, string message) => site?.Error(message) ?? new LuaException(message, LastSite);
 
     // The runtime promises 128 KiB of stack. A tall function may need more, so the question is asked again from further down.
-    private static bool HasStackFor(int height, Span<byte> used) =>
+    private static bool HasStackFor(int height, ReadOnlySpan<byte> used) =>
         RuntimeHelpers.TryEnsureSufficientExecutionStack()
         && (height <= HeightOfOneProbe || HasStackFor(height - HeightOfOneProbe, stackalloc byte[used.Length]));
 

@@ -37,10 +37,7 @@ public sealed class ClusterCommandTests
         Assert.Equal(ExitCode.Done, await terminal.RunAsync([.. ("cluster " + line).Split(' '), "--node", node.HostAndPort]));
         var asked = Assert.Single(node.Asked);
         Assert.Equal(("POST", "/v1/cluster/changes"), (asked.Method, asked.Target));
-        Assert.Equal(
-            changes,
-            string.Join(' ', JsonDocument.Parse(asked.Body).RootElement.GetProperty("changes").EnumerateArray().Select(Given))
-        );
+        Assert.Equal(changes, string.Join(' ', JsonElement.Parse(asked.Body).GetProperty("changes").EnumerateArray().Select(Given)));
         Assert.Contains("It is so.", terminal.Output, StringComparison.Ordinal);
     }
 
@@ -96,7 +93,7 @@ public sealed class ClusterCommandTests
             "--node",
             node.HostAndPort
         );
-        var body = JsonDocument.Parse(Assert.Single(node.Asked).Body).RootElement;
+        var body = JsonElement.Parse(Assert.Single(node.Asked).Body);
         Assert.All((string[])["crowdedZones", "stoppedForGood", "lostWrites"], name => Assert.True(body.GetProperty(name).GetBoolean()));
     }
 
@@ -176,11 +173,10 @@ public sealed class ClusterCommandTests
         )
         + "}";
 
-    private static bool IsPlan(ScriptedNode.Request asked) =>
-        JsonDocument.Parse(asked.Body).RootElement.GetProperty("planOnly").GetBoolean();
+    private static bool IsPlan(ScriptedNode.Request asked) => JsonElement.Parse(asked.Body).GetProperty("planOnly").GetBoolean();
 
     private static string? What(ScriptedNode.Request asked) =>
-        JsonDocument.Parse(asked.Body).RootElement.GetProperty("changes")[0].GetProperty("what").GetString();
+        JsonElement.Parse(asked.Body).GetProperty("changes")[0].GetProperty("what").GetString();
 
     private static string Report(string summary, bool done = true, string plan = "null") =>
         $$"""{"done":{{(done ? "true" : "false")}},"summary":"{{summary}}","epoch":"1.8","changes":[{"what":"leave","node":"n4"}],"plan":{{plan}}}""";

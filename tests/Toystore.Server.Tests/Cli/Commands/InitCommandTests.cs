@@ -218,7 +218,7 @@ public sealed class InitCommandTests : IDisposable
     public async Task The_Dockerfile_begins_with_the_chiseled_image_of_ASP_NET_that_has_time_zones()
     {
         await InitAsync(0, "--for", "compose");
-        Assert.Matches(@"\nFROM \S+/dotnet/aspnet:10\.0-noble-chiseled-extra\r?\n", File.ReadAllText(In("toystore.Dockerfile")));
+        Assert.Matches(@"\nFROM \S+/dotnet/aspnet:11\.0-resolute-chiseled-extra\r?\n", File.ReadAllText(In("toystore.Dockerfile")));
     }
 
     [Fact]

@@ -42,7 +42,7 @@ public sealed class KeysCommandTests
             File.Delete(file);
         }
 
-        var body = JsonDocument.Parse(Assert.Single(node.Asked).Body).RootElement;
+        var body = JsonElement.Parse(Assert.Single(node.Asked).Body);
         Assert.Equal(
             ("add", Secret, "n3"),
             (body.GetProperty("step").GetString(), body.GetProperty("key").GetString(), body.GetProperty("without")[0].GetString())
@@ -60,7 +60,7 @@ public sealed class KeysCommandTests
         var marked = Encoding.GetEncoding(encoding);
         var terminal = new TestTerminal { Input = [.. marked.GetPreamble(), .. marked.GetBytes($"{Secret}\r\n")] };
         Assert.Equal(ExitCode.Done, await terminal.RunAsync("keys", "add", "--node", node.HostAndPort));
-        Assert.Equal(Secret, JsonDocument.Parse(Assert.Single(node.Asked).Body).RootElement.GetProperty("key").GetString());
+        Assert.Equal(Secret, JsonElement.Parse(Assert.Single(node.Asked).Body).GetProperty("key").GetString());
         terminal.Input = [.. "sch"u8, 0xf6, .. "n"u8];
         Assert.Equal(ExitCode.Usage, await terminal.RunAsync("keys", "add", "--node", node.HostAndPort));
         Assert.Contains("Standard input is not UTF-8", terminal.Error, StringComparison.Ordinal);
@@ -77,7 +77,7 @@ public sealed class KeysCommandTests
         );
         Assert.Equal(ExitCode.Failed, await new TestTerminal().RunAsync("keys", step, "5f0c0b1e", "--node", node.HostAndPort));
         var asked = Assert.Single(node.Asked);
-        Assert.Equal(("POST", step), (asked.Method, JsonDocument.Parse(asked.Body).RootElement.GetProperty("step").GetString()));
+        Assert.Equal(("POST", step), (asked.Method, JsonElement.Parse(asked.Body).GetProperty("step").GetString()));
     }
 
     [Fact]

@@ -49,7 +49,7 @@ public sealed class TopologyCommandTests
         await using var node = await ScriptedNode.StartAsync(200, Report);
         var terminal = new TestTerminal();
         await terminal.RunAsync("topology", "show", "--json", "--node", node.HostAndPort);
-        Assert.Equal("1.6", JsonDocument.Parse(terminal.Output).RootElement.GetProperty("members")[1].GetProperty("heard").GetString());
+        Assert.Equal("1.6", JsonElement.Parse(terminal.Output).GetProperty("members")[1].GetProperty("heard").GetString());
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class TopologyCommandTests
             await terminal.RunAsync("topology", "force", "1.7", "--lost", "n2", "--lost", "n3", "--node", node.HostAndPort)
         );
         var asked = Assert.Single(node.Asked);
-        var body = JsonDocument.Parse(asked.Body).RootElement;
+        var body = JsonElement.Parse(asked.Body);
         Assert.Equal(("POST", "/v1/cluster/topology/force", "1.7"), (asked.Method, asked.Target, body.GetProperty("epoch").GetString()));
         Assert.Equal(["n2", "n3"], body.GetProperty("lost").EnumerateArray().Select(lost => lost.GetString()));
         Assert.Contains("2.8 is in force on n1.", terminal.Output, StringComparison.Ordinal);

@@ -82,7 +82,7 @@ internal sealed class FakeNode(FakeCluster cluster, string id, string host)
         target.Split('?')[0].Split('/') switch
         {
             [_, "v1", "keys" or "channels", var name] => name,
-            [_, "v1", "commands"] when body.Length > 0 => KeyOf(JsonDocument.Parse(body).RootElement),
+            [_, "v1", "commands"] when body.Length > 0 => KeyOf(JsonElement.Parse(body)),
             _ => null,
         };
 

@@ -161,7 +161,7 @@ internal sealed record Reply(int Status, IReadOnlyDictionary<string, string> Hea
 {
     public string Text => Encoding.UTF8.GetString(Body);
 
-    public JsonElement Json => JsonDocument.Parse(Body).RootElement;
+    public JsonElement Json => JsonElement.Parse(Body);
 
     public string? Header(string name) => Headers.GetValueOrDefault(name);
 
