@@ -38,8 +38,11 @@ internal readonly record struct ClusterLevel(int Number, ulong Since)
     /// <summary>The level from which a cluster may span regions.</summary>
     public const int OfRegions = 7;
 
+    /// <summary>The level from which on the topology may name the voters of a log, whose entries are in the stores.</summary>
+    public const int OfLog = 8;
+
     /// <summary>The newest level that this release knows.</summary>
-    public const int Newest = 7;
+    public const int Newest = 8;
 
     /// <summary>The level of a cluster that was never raised, as all clusters of older releases.</summary>
     public static readonly ClusterLevel Unraised = new(First, 0);
@@ -65,6 +68,7 @@ internal readonly record struct ClusterLevel(int Number, ulong Since)
                 "Atomic operations stay atomic when nodes fail or the network is partitioned. Transactions and scripts can use keys of any slots. "
                     + "Redis clients get sixteen databases, fields that expire, and the commands of Redis 8.4.",
             OfOneOrder => "While a majority is reachable, Redis commands act as on one server. Users can be limited to some databases.",
+            OfLog => "The nodes can keep a replicated log.",
             _ => throw new ArgumentOutOfRangeException(nameof(level)),
         };
 }

@@ -32,6 +32,12 @@ internal sealed record Electorate(ulong Generation, VoterGroup Voters, int Copie
     /// </summary>
     public ulong UnbrokenSince { get; init; }
 
+    /// <summary>
+    /// False in generation 0, with which an upgraded cluster begins. Its leader only takes over what the ballots have left, and then begins
+    /// generation 1.
+    /// </summary>
+    public bool IsOpen => Generation > 0;
+
     /// <summary>The number of voters that commit an entry.</summary>
     public int CommitQuorum => Math.Clamp(Copies, Voters.Needed, Voters.Members.Length);
 

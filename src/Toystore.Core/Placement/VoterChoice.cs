@@ -13,6 +13,10 @@ internal static class VoterChoice
     /// <summary>Returns the voters of a new cluster.</summary>
     public static Electorate First(Topology topology) => new(Generation: 1, VoterGroup.MajorityOf(Wanted(topology, present: [])));
 
+    /// <summary>Returns the first voters of a cluster that has had ballots. It prefers the members that are there.</summary>
+    public static Electorate AfterBallots(Topology topology, ImmutableArray<NodeId> there) =>
+        new(Generation: 0, VoterGroup.MajorityOf(Wanted(topology, there)));
+
     /// <summary>Returns the members that should vote, ascending.</summary>
     public static ImmutableArray<NodeId> Wanted(Topology topology, ImmutableArray<NodeId> present)
     {

@@ -112,7 +112,7 @@ internal sealed class ClusterFounding(
             edition = edition with { Topology = edition.Topology.With(setup.SettingsToFound).With(policies) };
         }
 
-        if (setup.FoundsWithLog)
+        if (setup.UsesLog && edition.Topology.Level.Number == ClusterLevel.Newest)
         {
             edition = edition with { Topology = edition.Topology.With(VoterChoice.First(topology)) };
         }

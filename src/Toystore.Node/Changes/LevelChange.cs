@@ -64,9 +64,9 @@ internal sealed class LevelChange(TopologyAgreement agreement, Func<IClusterView
         return order.PlanOnly
             ? Report(
                 true,
-                $"The cluster can go from level {now} to {wanted}. {brings} After that no node can go back to a release before 0.7.0. Nothing has been changed yet."
+                $"The cluster can go from level {now} to {wanted}. {brings} After that no node can go back to an earlier release. Nothing has been changed yet."
             )
-            : await RaiseAsync(now, wanted, brings, cancellationToken);
+            : await RaiseAsync(now, wanted, brings, order.Without ?? [], cancellationToken);
 
         ChangeReport Report(bool isDone, string summary) => new(isDone, summary, last.Epoch.ToString(), order.Changes, null);
     }
@@ -87,7 +87,7 @@ internal sealed class LevelChange(TopologyAgreement agreement, Func<IClusterView
             return objection;
         }
 
-        return await ProposeAsync(status.Level, ClusterLevel.Newest, cancellationToken) switch
+        return await ProposeAsync(status.Level, ClusterLevel.Newest, without, cancellationToken) switch
         {
             { Problem: null } => null,
             { Problem: var problem } => $"{PendingRaise.Opening(status.Level)} {problem}",
@@ -95,7 +95,7 @@ internal sealed class LevelChange(TopologyAgreement agreement, Func<IClusterView
         };
     }
 
-    // Returns null if every member supports the newest level or is left out, and a majority of the acceptors support it.
+    // Returns null if every member supports the newest level or is left out, and the others are enough to go on.
     private string? ObjectionTo(ClusterStatus status, IReadOnlyList<string> without)
     {
         if (status.Upgrade is not { } upgrade)
@@ -112,24 +112,43 @@ internal sealed class LevelChange(TopologyAgreement agreement, Func<IClusterView
 
         var acceptors = Array.ConvertAll(agreement.Newest?.Acceptors.ToArray() ?? [], name => name.Node.ToString());
         var absent = acceptors.Intersect(unready).ToList();
-        return acceptors.Length - absent.Count >= Instance.Majority(acceptors.Length)
-            ? null
-            : $"{opening} {string.Join(", ", acceptors)} decide on the topology, and a majority of them must support that level. Start or upgrade one of {string.Join(", ", absent)} first. If they are gone for good, see `toystore topology force`.";
+        if (acceptors.Length - absent.Count < Instance.Majority(acceptors.Length))
+        {
+            return $"{opening} {string.Join(", ", acceptors)} decide on the topology, and a majority of them must support that level. Start or upgrade one of {string.Join(", ", absent)} first. If they are gone for good, see `toystore topology force`.";
+        }
+
+        return agreement.UsesLog && !new FirstVoters(agreement.Edition!.Topology, without).CanOpenWithout(unready)
+            ? $"{opening} Without {string.Join(", ", unready)}, too few nodes are left for the log, or to answer for some keys. Start more of them. If they are gone for good, remove them with the old release first."
+            : null;
     }
 
-    private ValueTask<TopologyOutcome?> ProposeAsync(int now, int wanted, CancellationToken cancellationToken) =>
+    private ValueTask<TopologyOutcome?> ProposeAsync(
+        int now,
+        int wanted,
+        IReadOnlyList<string> without,
+        CancellationToken cancellationToken
+    ) =>
         _decisions.DecideAsync(
             $"The cluster is at level {wanted}. {ClusterLevel.Brings(now, wanted)}",
             edition =>
                 edition.Topology.Level.Number >= wanted
                     ? TopologyVerdict.Settled.Instance
-                    : new TopologyVerdict.Next(edition.Topology.RaisedTo(wanted)),
+                    : new TopologyVerdict.Next(Raised(edition.Topology, wanted, without)),
             cancellationToken
         );
 
-    private async ValueTask<ChangeReport> RaiseAsync(int now, int wanted, string brings, CancellationToken cancellationToken)
+    private Topology Raised(Topology topology, int wanted, IReadOnlyList<string> without) =>
+        agreement.UsesLog ? topology.RaisedTo(wanted).With(new FirstVoters(topology, without).Electorate) : topology.RaisedTo(wanted);
+
+    private async ValueTask<ChangeReport> RaiseAsync(
+        int now,
+        int wanted,
+        string brings,
+        IReadOnlyList<string> without,
+        CancellationToken cancellationToken
+    )
     {
-        var outcome = await ProposeAsync(now, wanted, cancellationToken);
+        var outcome = await ProposeAsync(now, wanted, without, cancellationToken);
         if (outcome is null)
         {
             var stayed = await StayAsync(now, cancellationToken);
@@ -151,7 +170,7 @@ internal sealed class LevelChange(TopologyAgreement agreement, Func<IClusterView
         }
 
         await _decisions.SpreadAsync(outcome.Newest!.Topology.Epoch, cancellationToken);
-        return Report(true, $"The cluster is at level {wanted}. {brings} No node can go back to a release before 0.7.0.", wanted);
+        return Report(true, $"The cluster is at level {wanted}. {brings} No node can go back to an earlier release.", wanted);
     }
 
     // Decides a topology of the old level, so that no raise proposed earlier can still be chosen. The timestamp makes each order decide a

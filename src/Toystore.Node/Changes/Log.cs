@@ -11,11 +11,7 @@ internal static partial class Log
     [LoggerMessage(13, LogLevel.Warning, "This node serves no requests yet. {Problem}")]
     public static partial void WaitsForRaise(this ILogger logger, string problem);
 
-    [LoggerMessage(
-        14,
-        LogLevel.Information,
-        "The cluster was raised from level {From} to {To}. It cannot go back to a release before 0.7.0"
-    )]
+    [LoggerMessage(14, LogLevel.Information, "The cluster was raised from level {From} to {To}. It cannot go back to an earlier release")]
     public static partial void Raised(this ILogger logger, int from, int to);
 
     [LoggerMessage(

@@ -5,6 +5,10 @@ namespace Toystore.Node.Changes;
 /// <summary>Tells operators what a cluster below the newest level waits for, and what they can do.</summary>
 internal static class PendingRaise
 {
+    /// <summary>The reason why a cluster that has been raised does not serve yet.</summary>
+    public const string Inheriting =
+        "The cluster has been raised, and its log is taking over the latest writes. That needs a majority of the nodes, and of each key's owners. Start those that `toystore status` shows as down.";
+
     /// <summary>Returns the sentence with which every such message begins.</summary>
     public static string Opening(int level) =>
         $"The cluster is at level {level}, and this release serves only at level {ClusterLevel.Newest}.";

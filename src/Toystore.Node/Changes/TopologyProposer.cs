@@ -21,9 +21,13 @@ internal sealed class TopologyProposer(
 {
     /// <summary>The reason why the cluster takes no change but that of its level; null once it has been raised.</summary>
     public string? RefusalBeforeRaise =>
-        known.Newest?.Edition.Topology.Level.Number is < ClusterLevel.Newest and int level
-            ? $"{PendingRaise.Opening(level)} Nothing else can be changed until it is raised: see `toystore cluster upgrade`."
-            : null;
+        known.Newest?.Edition.Topology switch
+        {
+            { Level.Number: < ClusterLevel.Newest and var level } =>
+                $"{PendingRaise.Opening(level)} Nothing else can be changed until it is raised: see `toystore cluster upgrade`.",
+            { Settings.Electorate.IsOpen: false } => PendingRaise.Inheriting,
+            _ => null,
+        };
 
     /// <summary>
     /// Makes a change; ends when the change is final, or cannot be made. <paramref name="what"/>: a description of the change for the

@@ -167,6 +167,9 @@ internal sealed class ClusterSnapshot
     /// <summary>True while the cluster is at an old level. The node then serves nothing (docs/protocols/levels.md).</summary>
     public bool AwaitsRaise => Topology.Level.Number < ClusterLevel.Newest;
 
+    /// <summary>True from the raise until the log has taken over what the ballots have left. The node serves no clients meanwhile.</summary>
+    public bool IsInheriting => Electorate is { IsOpen: false };
+
     /// <summary>
     /// True if plain requests in this view respect <em>holds</em>: the marks that a round puts on the keys that it works on, so that no
     /// plain request comes between its read and its write. Only voters have holds.

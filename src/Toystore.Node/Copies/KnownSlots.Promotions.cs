@@ -10,6 +10,7 @@ namespace Toystore.Node.Copies;
 /// </content>
 internal sealed partial class KnownSlots
 {
+    private readonly bool _hasLog;
     private SlotSet _promoted;
 
     private SlotSet Promoted() =>
@@ -58,7 +59,5 @@ internal sealed partial class KnownSlots
 
     // Returns the given slots in which this node votes, and which have other owners. It needs no votes of any other slot.
     private SlotSet VotedOf(SlotSet slots) =>
-        _ring.Topology.Settings.Electorate is null
-            ? SlotSet.OwnedBy(_ring.Voters, _self).Intersect(_shared).Intersect(slots)
-            : new SlotSet();
+        !_hasLog ? SlotSet.OwnedBy(_ring.Voters, _self).Intersect(_shared).Intersect(slots) : new SlotSet();
 }

@@ -40,8 +40,9 @@ internal sealed partial class KnownSlots
     private volatile SlotSet _shared; // slots with other owners, who may have what this node lacks; replaced, never modified
     private SlotSet? _unreadable; // the slots that answer no reads; replaced, never modified; null if there are none
 
-    public KnownSlots(IStore store, Ring ring, NodeId self, TimeProvider time, ILogger logger)
+    public KnownSlots(IStore store, Ring ring, NodeId self, TimeProvider time, ILogger logger, bool hasLog = false)
     {
+        _hasLog = hasLog;
         _store = store;
         _ring = ring;
         _self = self;

@@ -37,13 +37,17 @@ internal sealed class CopyParts
         _shardCounters = new ShardCounters(seams.Store, seams.Time);
         Floors = new SlotFloors(seams.Store, Mint, seams.Time, seams.Log) { Counters = _shardCounters };
         Check = new DiskCheck(_cluster.Now.Whole.Ring, basis.Self, basis.Limits.Timeout, seams.Time);
-        if (_cluster.Now.HasLog)
+        if (basis.HasLog)
         {
             Positions = new Positions(seams.Store, _shardCounters, _cluster, seams.Time, seams.Log);
             Outside = new OutsideVersions(seams.Store, Floors, Mint, _cluster);
         }
 
-        Known = new KnownSlots(seams.Store, setup.Ring, basis.Self, seams.Time, seams.Log) { Marks = Marks, Positions = Positions };
+        Known = new KnownSlots(seams.Store, setup.Ring, basis.Self, seams.Time, seams.Log, basis.HasLog)
+        {
+            Marks = Marks,
+            Positions = Positions,
+        };
         Life = new DiskLife(seams.Store, Mint, DiskLife.NumberOf(seams.Disk, basis.Random.Next()), seams.Boot, seams.Time, seams.Log);
         Met = new MetMembers(seams.Store, seams.Time);
         Votes = new VoteLog(seams.Store, basis.Cluster, Marks, Life, basis.Random, seams.Time);

@@ -241,7 +241,7 @@ internal sealed class JobParts
             )
         );
         var slotLeaders = new JobRouter(parts.Cluster, parts.Leaders, parts.Reach, dispatcher.Queue);
-        Log = parts.Cluster.Now.HasLog ? new LogParts(basis, copies, requests, leader, Local, Reloads, slotLeaders, introductions) : null;
+        Log = basis.HasLog ? new LogParts(basis, copies, requests, leader, Local, Reloads, slotLeaders, introductions) : null;
         Commands = new CommandRouter(
             parts.Cluster,
             parts.Counters,

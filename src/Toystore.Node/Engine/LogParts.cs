@@ -66,7 +66,8 @@ internal sealed class LogParts
             BeginTenure = BeginTenure,
             Committed = seams.Committed,
         };
-        Owner = new Owner(basis.Cluster, seams.Store, copies.Replica, copies.Positions!, copies.Outside!, elements, basis.Random);
+        OldVotes = new OldVotes(basis.Cluster, seams.Store, copies.Known, copies.Outside!, seams.Time);
+        Owner = new Owner(basis.Cluster, seams.Store, copies.Replica, copies.Positions!, copies.Outside!, elements, OldVotes, basis.Random);
         _owners = new OwnerCalls(basis.Cluster, parts.Peers, parts.Reach, Owner, basis.Limits, basis.Wheel, seams.Time);
         Batches = new BatchService(Log, _rank, _waiters, basis.Cluster, parts.Peers, basis.Wheel, seams.Time);
         Finder = new LeaderFinder(Log, Batches, _rank, basis.Cluster, basis.Limits, basis.Wheel, seams.Time);
@@ -116,6 +117,8 @@ internal sealed class LogParts
 
     public OutsideDelivery Delivery { get; }
 
+    public OldVotes OldVotes { get; }
+
     /// <summary>Changes the topology; null for a node that cannot.</summary>
     public ChangeTopology? ChangeTopology { get; set; }
 
@@ -140,14 +143,15 @@ internal sealed class LogParts
             await Task.Delay(BetweenLooks, _basis.Clock, cancellationToken);
         }
 
+        var hasLost = introductions.HasFoundOlderDisk || _copies.Known.HasLostAll;
         if (stored is not null)
         {
-            var hasLost = introductions.HasFoundOlderDisk || _copies.Known.HasLostAll;
             return stored with { IsLost = stored.IsLost || hasLost };
         }
 
         var now = _basis.Cluster.Now;
-        return _copies.Known.HasFounded || !now.Electorate!.Electors.Contains(now.Self) ? LogWrite.New : LogWrite.Missing;
+        var hasHadBallots = now.IsInheriting && !hasLost && !_copies.Known.IsNew;
+        return _copies.Known.HasFounded || hasHadBallots || !now.Electorate!.Electors.Contains(now.Self) ? LogWrite.New : LogWrite.Missing;
     }
 
     private Tenure BeginTenure(Term term, LogPiece stored)
@@ -207,6 +211,7 @@ internal sealed class LogParts
             behind,
             time
         );
+        var inheritance = new Inheritance(term, Log, keys, entries, _owners, cluster, time, seams.Log);
         return new Tenure(
             new LogLeader(_basis.Self, term),
             Log,
@@ -219,7 +224,7 @@ internal sealed class LogParts
             behind,
             announcer,
             new Cutter(Log, backlog, entries, behind, receipts, _owners, cluster, seams.Intervals.BetweenCuts, time),
-            new VoterChanges(term, Log, cluster, _rank, IsRunningAsync, ChangeVotersAsync, time),
+            new VoterChanges(term, Log, cluster, _rank, inheritance.TryTakeAsync, IsRunningAsync, ChangeVotersAsync, time),
             _basis.Clock
         );
 

@@ -86,7 +86,8 @@ internal sealed class NodeLifetime : IAsyncDisposable
     public IClusterView? View => _up.IsCompletedSuccessfully || _hasReachedRaiseWait ? _engine?.View : null;
 
     /// <summary>The reason why the node waits for a topology, or for the raise of its level; null if it does not.</summary>
-    public string? Problem => Agreement.Problem ?? _raise.Problem;
+    public string? Problem =>
+        Agreement.Problem ?? _raise.Problem ?? (_engine?.Snapshot.IsInheriting == true ? PendingRaise.Inheriting : null);
 
     /// <summary>
     /// The reason why the node no longer serves requests: it was removed, has left, or another process is the member with its id. Null if
@@ -199,13 +200,15 @@ internal sealed class NodeLifetime : IAsyncDisposable
         Follow(Agreement.Edition!.Topology);
         engine.HeardOf = Agreement.HeardOf;
         engine.Drive(Agreement.ChangeAsync, _options.RemoveAfter);
+        engine.DriveVoters(Agreement.ChangeAtAnyLevelAsync);
         var mayVote = AllowVotingAfterGreetingsAsync(engine);
         await engine.StartAsync(AwaitRaiseAsync, _stopping.Token);
 
         Task AwaitRaiseAsync()
         {
             _hasReachedRaiseWait = true;
-            return _raise.WaitAsync(topology.Level.Number, mayVote, _stopping.Token);
+            var level = topology.Level.Number;
+            return level < ClusterLevel.Newest ? _raise.WaitAsync(level, mayVote, _stopping.Token) : Task.CompletedTask;
         }
     }
 

@@ -165,7 +165,7 @@ internal static class OptionsReader
                     Keys = keys,
                     Swim = swim,
                     SettingsToFound = settings,
-                    FoundsWithLog = Environment.GetEnvironmentVariable("TOYSTORE_TEST_LOG") == "1",
+                    UsesLog = Environment.GetEnvironmentVariable("TOYSTORE_TEST_LOG") == "1",
                     DefaultSettings = new ClusterSettings(NewCluster.Order, WithoutMajority.Merge),
                     PolicyToFound = NewCluster.Policy,
                 }

@@ -21,6 +21,13 @@ internal static partial class Log
     [LoggerMessage(3205, LogLevel.Information, "The log's loop could not run for {Seconds:0.00} s.")]
     public static partial void LoopPaused(this ILogger logger, double seconds);
 
+    [LoggerMessage(
+        3206,
+        LogLevel.Information,
+        "The log has taken over from the ballots, with {Records} records of interrupted operations."
+    )]
+    public static partial void Inherited(this ILogger logger, int records);
+
     [LoggerMessage(3204, LogLevel.Information, "This node asks {Successor} to lead the log.")]
     public static partial void HandsOver(this ILogger logger, NodeId successor);
 }

@@ -27,6 +27,9 @@ internal sealed class LogStore(IStore store, TimeProvider time)
 
     private static ReadOnlySpan<byte> Prefix => "log/"u8;
 
+    /// <summary>True if a record of <see cref="StoreArea.Votes"/> belongs to the log.</summary>
+    public static bool IsSegment(StoreRecord record) => record.Key.Key.Span.StartsWith(Prefix);
+
     /// <summary>Reads the disk; call it once. Returns null if it has no log. A log with a damaged segment counts as lost.</summary>
     public async Task<LogWrite?> LoadAsync(CancellationToken cancellationToken)
     {
@@ -151,7 +154,7 @@ internal sealed class LogStore(IStore store, TimeProvider time)
                 continue;
             }
 
-            foreach (var record in page.Records.Where(static record => record.Key.Key.Span.StartsWith(Prefix)))
+            foreach (var record in page.Records.Where(IsSegment))
             {
                 segments[BinaryPrimitives.ReadInt64BigEndian(record.Key.Key.Span[Prefix.Length..])] = Decode(record);
             }

@@ -12,6 +12,7 @@ namespace Toystore.Node.Logs;
 /// <param name="log">The log.</param>
 /// <param name="cluster">The topology.</param>
 /// <param name="rank">The order of the voters.</param>
+/// <param name="tryInheritAsync">Returns true once the log has what the ballots of an upgraded cluster have left.</param>
 /// <param name="isRunningAsync">Returns true if a member has its part of the log running.</param>
 /// <param name="changeAsync">Replaces an electorate by another in the topology, unless it has changed meanwhile.</param>
 /// <param name="time">The clock.</param>
@@ -20,6 +21,7 @@ internal sealed class VoterChanges(
     ReplicatedLog log,
     CurrentCluster cluster,
     LeaderRank rank,
+    Func<Task<bool>> tryInheritAsync,
     Func<NodeId, Task<bool>> isRunningAsync,
     Func<Electorate, Electorate, Task> changeAsync,
     TimeProvider time
@@ -67,6 +69,17 @@ internal sealed class VoterChanges(
         var present = now.Topology.Settings.Electorate!;
         if (present.Generation != term.Generation)
         {
+            return;
+        }
+
+        // The new generation ends every term that could still add an inherited record.
+        if (!present.IsOpen)
+        {
+            if (await tryInheritAsync())
+            {
+                await changeAsync(present, VoterChoice.Next(present, present.Voters.Members));
+            }
+
             return;
         }
 

@@ -139,7 +139,9 @@ internal sealed class ClusterView(
         }
 
         var leader =
-            snapshot.IsLocal(key.Span) || snapshot.AwaitsRaise ? null : await commands.FindLeaderAsync(slot).WaitAsync(cancellationToken);
+            snapshot.IsLocal(key.Span) || snapshot.AwaitsRaise || snapshot.IsInheriting
+                ? null
+                : await commands.FindLeaderAsync(slot).WaitAsync(cancellationToken);
         return new KeyPlacement(slot.Index, Names(snapshot.Ring.Owners(slot)), standIns)
         {
             Leader = leader?.Node.ToString(),

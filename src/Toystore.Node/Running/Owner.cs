@@ -21,6 +21,7 @@ internal sealed class Owner(
     Positions positions,
     OutsideVersions outside,
     LocalElements elements,
+    OldVotes votes,
     NodeRandom random
 )
 {
@@ -50,6 +51,7 @@ internal sealed class Owner(
                 OwnerRequest.Read(var records) => await ReadAsync(records),
                 OwnerRequest.ReadNames(var slots) => await ReadNamesAsync(slots),
                 OwnerRequest.ReadElements(var collection, var from) => await ReadElementsAsync(collection, from),
+                OwnerRequest.ReadVotes(var after) => await votes.ReadAsync(after),
                 _ => throw new InvalidOperationException($"unknown request {request}"),
             };
         }

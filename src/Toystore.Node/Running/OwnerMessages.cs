@@ -4,10 +4,13 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Agreement;
 using Toystore.Core.Bytes;
+using Toystore.Core.Healing;
 using Toystore.Core.Logs;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Core.Voting;
 using Toystore.Node.Peers.Messages;
+using Toystore.Storage;
 
 namespace Toystore.Node.Running;
 
@@ -29,13 +32,14 @@ internal abstract record OwnerRequest
         Read,
         ReadNames,
         ReadElements,
+        ReadVotes,
     }
 
     /// <summary>Decodes a request; null if the bytes are malformed.</summary>
     public static OwnerRequest? Decode(ReadOnlyMemory<byte> bytes)
     {
         var from = new ByteReader(bytes);
-        OwnerRequest request = (Kind)from.U8((int)Kind.ReadElements) switch
+        OwnerRequest request = (Kind)from.U8((int)Kind.ReadVotes) switch
         {
             Kind.Store => new Store(from.Items(from.Count(bytesEach: 7), RecordPart.Read), from.Bool())
             {
@@ -46,7 +50,8 @@ internal abstract record OwnerRequest
             Kind.ReadNames => new ReadNames(
                 from.Items(from.Count(bytesEach: 3), static (ref each) => new WantedSlot(each.Slot(), each.Long()))
             ),
-            _ => new ReadElements(ReadWanted(ref from), from.Counted()),
+            Kind.ReadElements => new ReadElements(ReadWanted(ref from), from.Counted()),
+            _ => new ReadVotes(VotePlaces.Read(ref from)),
         };
         return from.IsWhole ? request : null;
     }
@@ -98,6 +103,10 @@ internal abstract record OwnerRequest
                 Write(to, elements.Collection);
                 to.Counted(elements.From.Span);
                 break;
+            case ReadVotes votes:
+                to.U8((byte)Kind.ReadVotes);
+                VotePlaces.Write(to, votes.After);
+                break;
         }
 
         return bytes.WrittenMemory;
@@ -129,6 +138,9 @@ internal abstract record OwnerRequest
 
     /// <summary>Asks for the element records of a collection, from a key on.</summary>
     public sealed record ReadElements(WantedRecord Collection, ReadOnlyMemory<byte> From) : OwnerRequest;
+
+    /// <summary>Asks for the votes that the ballots have left, after a record.</summary>
+    public sealed record ReadVotes(StoreKey? After) : OwnerRequest;
 }
 
 /// <summary>The answer to an <see cref="OwnerRequest"/>.</summary>
@@ -144,19 +156,21 @@ internal abstract record OwnerAnswer
         Names,
         Elements,
         Unable,
+        Votes,
     }
 
     /// <summary>Decodes an answer; null if the bytes are malformed.</summary>
     public static OwnerAnswer? Decode(ReadOnlyMemory<byte> bytes)
     {
         var from = new ByteReader(bytes);
-        OwnerAnswer answer = (Kind)from.U8((int)Kind.Unable) switch
+        OwnerAnswer answer = (Kind)from.U8((int)Kind.Votes) switch
         {
             Kind.Stored => new Stored(from.Bool(), from.Bool(), from.U64()),
             Kind.Reported => new Reported(SlotNumbers.Read(ref from)),
             Kind.Copies => new Copies(from.Items(from.Count(bytesEach: 1), static (ref each) => each.Bool() ? each.Container() : null)),
             Kind.Elements => new Elements(from.Items(from.Count(bytesEach: 4), RecordPart.ReadRecord), from.Counted()),
             Kind.Names => new Names(from.Items(from.Count(bytesEach: 1), static (ref each) => each.Bool() ? ReadHashes(ref each) : null)),
+            Kind.Votes => new Votes(ReadVotes(ref from), from.Slots(), VotePlaces.Read(ref from)),
             _ => Unable.Instance,
         };
         return from.IsWhole ? answer : null;
@@ -211,12 +225,35 @@ internal abstract record OwnerAnswer
                 }
 
                 break;
+            case Votes votes:
+                to.U8((byte)Kind.Votes);
+                WriteVotes(to, votes.Each);
+                to.Slots(votes.Vouched);
+                VotePlaces.Write(to, votes.Next);
+                break;
             default:
                 to.U8((byte)Kind.Unable);
                 break;
         }
 
         return bytes.WrittenMemory;
+    }
+
+    private static (Slot, SlotVote)[] ReadVotes(ref ByteReader from)
+    {
+        var codec = new VoteCodec();
+        return from.Items(from.Count(bytesEach: 5), (ref each) => (each.Slot(), codec.Read(ref each)));
+    }
+
+    private static void WriteVotes(ByteWriter to, IReadOnlyList<(Slot, SlotVote)> votes)
+    {
+        var codec = new VoteCodec();
+        to.Count(votes.Count);
+        foreach (var (slot, vote) in votes)
+        {
+            to.U16(slot.Index);
+            codec.Write(to, vote);
+        }
     }
 
     private static uint[] ReadHashes(ref ByteReader from) => from.Items(from.Count(sizeof(uint)), static (ref each) => each.U32());
@@ -252,10 +289,32 @@ internal abstract record OwnerAnswer
     /// <summary>The hashes of each slot's records, up to <see cref="KnownNames.RecordsMax"/>; null where the owner cannot answer.</summary>
     public sealed record Names(IReadOnlyList<uint[]?> Each) : OwnerAnswer;
 
+    /// <summary>A page of the votes that the ballots have left.</summary>
+    /// <param name="Each">The votes.</param>
+    /// <param name="Vouched">The slots of which the owner has lost nothing.</param>
+    /// <param name="Next">The record after which to go on; null at the end.</param>
+    public sealed record Votes(IReadOnlyList<(Slot Slot, SlotVote Vote)> Each, SlotSet Vouched, StoreKey? Next) : OwnerAnswer;
+
     /// <summary>The owner is behind, has lost something, or cannot use its disk.</summary>
     public sealed record Unable : OwnerAnswer
     {
         /// <summary>The only instance.</summary>
         public static readonly Unable Instance = new();
+    }
+}
+
+/// <summary>Encodes the place from which a scan of votes goes on.</summary>
+file static class VotePlaces
+{
+    public static StoreKey? Read(ref ByteReader from) => from.Bool() ? new StoreKey(StoreArea.Votes, from.Slot(), from.Key()) : null;
+
+    public static void Write(ByteWriter to, StoreKey? place)
+    {
+        to.Bool(place is not null);
+        if (place is { } known)
+        {
+            to.U16(known.Slot.Index);
+            to.Key(known.Key);
+        }
     }
 }

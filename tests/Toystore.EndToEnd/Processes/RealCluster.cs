@@ -41,7 +41,7 @@ internal sealed class RealCluster : IAsyncDisposable
                         Token = shape.Token,
                         IsStandalone = shape.IsStandalone,
                         HasManyProcessors = shape.HasManyProcessors,
-                        FoundsWithLog = shape.HasLog,
+                        UsesLog = shape.HasLog,
                     }
             );
         var cluster = new RealCluster(directory, Guid.NewGuid(), nodes);

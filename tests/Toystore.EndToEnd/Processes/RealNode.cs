@@ -41,7 +41,7 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
     public bool HasManyProcessors { get; init; }
 
     /// <inheritdoc cref="ClusterShape.HasLog"/>
-    public bool FoundsWithLog { get; init; }
+    public bool UsesLog { get; set; }
 
     public Uri Http => new("http://" + HttpAddress);
 
@@ -93,7 +93,7 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
                 ServeWords(["--data", DataDirectory, .. Flags]),
                 Token,
                 Program,
-                [.. HasManyProcessors ? [ManyProcessors] : None, .. FoundsWithLog ? [WithLog] : None]
+                [.. HasManyProcessors ? [ManyProcessors] : None, .. UsesLog ? [WithLog] : None]
             )
         );
 

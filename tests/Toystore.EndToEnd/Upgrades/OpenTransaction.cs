@@ -6,6 +6,7 @@ using Toystore.Core.Voting;
 using Toystore.EndToEnd.Processes;
 using Toystore.EndToEnd.Workloads;
 using Toystore.Node.Copies;
+using Toystore.Node.Logs;
 using Toystore.Storage;
 
 namespace Toystore.EndToEnd.Upgrades;
@@ -86,6 +87,19 @@ internal sealed record OpenTransaction(StepSequence Steps, OpenTransaction.Holde
 
         Holders HoldersOf(Key key, int balance) =>
             new(voted.Count(each => each == (key, $"{balance}")), stored.Count(each => each == (key, $"{balance}")));
+    }
+
+    /// <summary>Returns the number of promises and votes in the directories of a stopped cluster.</summary>
+    public static async Task<int> CountVotesAsync(RealCluster cluster)
+    {
+        var count = 0;
+        foreach (var node in cluster.Nodes)
+        {
+            await using var store = RocksDbStore.Open(new RocksDbStoreOptions { Directory = node.DataDirectory }, TimeProvider.System);
+            count += (await RecordsAsync(store, StoreArea.Votes)).Count(static record => !LogStore.IsSegment(record));
+        }
+
+        return count;
     }
 
     // An older vote of a slot may still be on the disk, but only the latest one counts.

@@ -41,9 +41,9 @@ public sealed class SqlServerOutboxTests : IDisposable
             $@"^SELECT TOP\(@\w+\) {Index} {From}\[Lane\] > @\w+ ORDER BY {Index}$",
             InLane,
             InLane,
-            $@"^UPDATE \[t\] SET \[t\]\.\[Lane\] = @\w+ {From}\[Id\] = @\w+$",
-            $@"^DELETE FROM \[t\] {From}\[Id\] = @\w+$",
-            $@"^DELETE FROM \[t\] {From}\[Id\] = @\w+$",
+            $@"^SET NOCOUNT OFF; UPDATE \[t\] SET \[t\]\.\[Lane\] = @\w+ {From}\[Id\] = @\w+$",
+            $@"^SET NOCOUNT OFF; DELETE FROM \[t\] {From}\[Id\] = @\w+$",
+            $@"^SET NOCOUNT OFF; DELETE FROM \[t\] {From}\[Id\] = @\w+$",
         ];
         Assert.Equal(patterns.Length, _connection.Statements.Count);
         Assert.All(patterns.Zip(_connection.Statements), static pair => Assert.Matches(pair.First, pair.Second.Text));

@@ -56,10 +56,10 @@ internal sealed record NamedTheme(string Name, ulong First, ulong Rest, ulong Tw
     /// <summary>The number of seeds up to the end of the half million. Later seeds run other paths or workloads.</summary>
     public ulong Count => Shape.FirstBatched - First % Shape.FirstBatched;
 
-    /// <summary>The themes that also run on a log, each with <c>log-</c> before its name. The others are about what it lacks.</summary>
+    /// <summary>The themes that also run on a log, each with <c>log-</c> before its name.</summary>
     public static IReadOnlyList<NamedTheme> OnLog { get; } =
     [
-        .. All.Where(static theme => theme.Name is not ("unbatched" or "upgrades"))
+        .. All.Where(static theme => theme.Name != "unbatched")
             .Select(static theme => new NamedTheme(
                 $"log-{theme.Name}",
                 Shape.FirstWithLog + theme.First,

@@ -516,8 +516,18 @@ internal sealed record Shape
         {
             Log = new BehindIntervals(interval, 5 * interval, BetweenCuts: 2 * interval),
             Settings = Settings with { Order = CommandOrder.All },
+            Upgrade =
+                Upgrade is { Holdup: Holdup.LeftOutByOperator or Holdup.LeftOutByOption } && !CanSpareMember
+                    ? Upgrade with
+                    {
+                        Holdup = Holdup.Late,
+                    }
+                    : Upgrade,
         };
     }
+
+    // A log is opened only by a majority of its voters and of each slot's owners, on intact disks.
+    private bool CanSpareMember => Copies > Math.Max(2, Math.Max(R, W)) && !LosesDisk && Durability == WriteDurability.Fsync;
 
     private static List<FaultKind> FaultKindsOf(Chance chance, bool losesDisk)
     {

@@ -164,7 +164,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                         {
                             LevelToFound = world.Shape.Upgrade?.From ?? ClusterLevel.Newest,
                             FoundsMixed = true, // so that a few keys meet many combinations of owners
-                            FoundsWithLog = world.Shape.Log is not null,
+                            UsesLog = world.Shape.Log is not null,
                             SettingsToFound = world.Shape.Settings,
                             PolicyToFound = ConflictPolicy.Siblings, // a shape that replaces says so in its options
                             Swim = world.Options.Membership.Over(world.Options.Network),

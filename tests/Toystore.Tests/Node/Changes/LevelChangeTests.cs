@@ -1,6 +1,8 @@
 using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Node.Changes;
 using Toystore.Node.Peers.Messages;
+using Toystore.Tests.Core.Placement;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Changes;
@@ -20,7 +22,7 @@ public sealed class LevelChangeTests
                 Assert.True(report.Done, report.Summary);
                 Assert.Contains("Content-Encoding", report.Summary, StringComparison.Ordinal);
                 await world.PassAsync(2000);
-                Assert.All(world.Nodes, node => Assert.Equal((7, 7), (node.Store.Level, node.Agreement.Edition!.Topology.Level.Number)));
+                Assert.All(world.Nodes, node => Assert.Equal((8, 8), (node.Store.Level, node.Agreement.Edition!.Topology.Level.Number)));
                 Assert.True((await changes.ChangeAsync(ToNewest)).Done);
             }
         );
@@ -36,7 +38,7 @@ public sealed class LevelChangeTests
                 Assert.Equal((1, 1), (world[2].Store.Level, world[2].Agreement.Edition!.Topology.Level.Number));
                 world[2].Store.IsRaised = true;
                 await world.PassAsync(5000);
-                Assert.Equal((7, 7), (world[2].Store.Level, world[2].Agreement.Edition!.Topology.Level.Number));
+                Assert.Equal((8, 8), (world[2].Store.Level, world[2].Agreement.Edition!.Topology.Level.Number));
             }
         );
 
@@ -50,7 +52,7 @@ public sealed class LevelChangeTests
                 var report = await changes.ChangeAsync(ToNewest);
                 Assert.False(report.Done);
                 Assert.Equal(
-                    "The cluster is at level 1, and this release serves only at level 7. n3 runs an older release. "
+                    "The cluster is at level 1, and this release serves only at level 8. n3 runs an older release. "
                         + "Stop all nodes and start this release on each. "
                         + "No answer from n2: the level is raised as soon as all members run. To go on without a member that is gone, run "
                         + "`toystore cluster upgrade --finish --without n3 --without n2`, or set the option UpgradeWithout in an application.",
@@ -140,7 +142,7 @@ public sealed class LevelChangeTests
                 isCut = false;
                 var report = await raising;
                 var level = world[0].Agreement.Edition!.Topology.Level.Number;
-                Assert.True(report.Done == (level == 7), report.Summary);
+                Assert.True(report.Done == (level == 8), report.Summary);
                 Assert.DoesNotContain("Do not start an older release", report.Summary, StringComparison.Ordinal);
                 await world.PassAsync(1000);
                 Assert.Null((await ConfirmAsync(world[1].Agreement)).Problem);
@@ -172,12 +174,12 @@ public sealed class LevelChangeTests
                     world[1]
                         .Agreement.ChangeAtAnyLevelAsync(
                             "The raise.",
-                            edition => new TopologyVerdict.Next(edition.Topology.RaisedTo(7)),
+                            edition => new TopologyVerdict.Next(edition.Topology.RaisedTo(8)),
                             timeout.Token
                         )
                 );
                 world.Heal();
-                Assert.Contains("The cluster is at level 7.", (await changes.ChangeAsync(ToFirst)).Summary, StringComparison.Ordinal);
+                Assert.Contains("The cluster is at level 8.", (await changes.ChangeAsync(ToFirst)).Summary, StringComparison.Ordinal);
             }
         );
 
@@ -222,6 +224,23 @@ public sealed class LevelChangeTests
             }
         );
 
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(3, false)]
+    public void A_member_is_left_out_only_if_the_others_can_open_the_log(int w, bool canOpen)
+    {
+        var topology = Topology.Found(Clusters.Id, Clusters.Of(3), new Quorums(3, 2, w), []);
+        Assert.Equal(canOpen, new FirstVoters(topology, ["n3"]).CanOpenWithout(["n3"]));
+    }
+
+    [Fact]
+    public void Two_of_five_members_are_not_left_out_since_some_keys_would_have_one_owner()
+    {
+        var voters = new FirstVoters(Clusters.Topology(Clusters.Of(5)), ["n4", "n5"]);
+        Assert.True(voters.CanOpenWithout(["n5"]));
+        Assert.False(voters.CanOpenWithout(["n4", "n5"]));
+    }
+
     [Fact]
     public void A_forced_topology_cannot_lower_the_level() =>
         Run(
@@ -231,7 +250,7 @@ public sealed class LevelChangeTests
                 var edition = world[0].Agreement.Edition!;
                 Assert.True((await changes.ChangeAsync(ToNewest)).Done);
                 Assert.Null(await world[0].Agreement.Acceptor.AnswerAsync(new Toystore.Core.Agreement.RegisterRequest.Force(old)));
-                Assert.Equal((1, 7), (edition.Topology.Level.Number, world[0].Agreement.Edition!.Topology.Level.Number));
+                Assert.Equal((1, 8), (edition.Topology.Level.Number, world[0].Agreement.Edition!.Topology.Level.Number));
             }
         );
 

@@ -55,7 +55,7 @@ public sealed class SettingChangeTests
         Run(foundedAt: 6, scenario: static async (world, changes) =>
         {
             var early = await changes.ChangeAsync(Set("order", "all"));
-            Assert.Contains("serves only at level 7", early.Summary, StringComparison.Ordinal);
+            Assert.Contains("serves only at level 8", early.Summary, StringComparison.Ordinal);
 
             Assert.True((await changes.ChangeAsync(new([new("level") { Level = ClusterLevel.Newest }]))).Done);
             AssertSettings(world, new(CommandOrder.Slot, WithoutMajority.Merge));

@@ -186,7 +186,7 @@ public sealed class TakeoverTests
         LogWorld.Run(LogWorld.Five, async cluster =>
         {
             var proposals = new List<string>();
-            cluster.Nodes[0].Engine.Drive(ProposeAsync, removeAfter: null);
+            cluster.Nodes[0].Engine.DriveVoters(ProposeAsync);
             Enumerable.Range(1, down).ToList().ForEach(cluster.Crash);
             var leaving = cluster.Nodes[0].Engine.Snapshot.Topology.After(new TopologyChange.Leave(cluster.Nodes[4].Id));
             cluster.Follow(leaving, 0, 3, 4);

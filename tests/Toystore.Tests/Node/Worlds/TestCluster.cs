@@ -85,7 +85,7 @@ internal sealed class TestCluster
 {
     private static readonly ConcurrentDictionary<string, Topology> Topologies = new();
     private readonly ToystoreOptions _options;
-    private readonly Topology _topology;
+    private Topology _topology;
     private readonly int _seed;
     private readonly ClusterShape _shape;
 
@@ -244,6 +244,13 @@ internal sealed class TestCluster
         await BootAsync(it, node);
     }
 
+    /// <summary>Gives a cluster with ballots the topology that its raise would, and starts some of its nodes. All must be down.</summary>
+    public Task StartWithLogAsync(params int[] nodes)
+    {
+        _topology = _topology.With(VoterChoice.AfterBallots(_topology, [.. nodes.Select(node => Nodes[node].Id)]));
+        return Task.WhenAll(nodes.Select(node => StartAsync(node)));
+    }
+
     /// <summary>A clean stop.</summary>
     public async Task StopAsync(int node)
     {
@@ -361,10 +368,24 @@ internal sealed class TestCluster
                 }
             )
         );
-        await it.Engine.StartAsync(
-            static () => throw new InvalidOperationException("The cluster is at an old level."),
-            CancellationToken.None
-        );
+        if (it.Engine.Snapshot.IsInheriting)
+        {
+            it.Engine.DriveVoters(ChangeAsync);
+        }
+
+        await it.Engine.StartAsync(static () => Task.CompletedTask, CancellationToken.None);
         it.IsUp = true;
+    }
+
+    private async Task<TopologyOutcome> ChangeAsync(string what, Func<Edition, TopologyVerdict> change, CancellationToken cancellationToken)
+    {
+        await PassAsync(10);
+        if (change(Edition.First(_topology, Nodes[0].Id, Time.GetUtcNow(), what)) is TopologyVerdict.Next(var next))
+        {
+            _topology = next.Next();
+            Nodes.FindAll(static node => !node.Store.IsOff).ForEach(node => node.Engine.Follow(_topology));
+        }
+
+        return new TopologyOutcome(null, null);
     }
 }

@@ -1,0 +1,30 @@
+using Toystore.Core;
+using Toystore.Core.Logs;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Running;
+
+namespace Toystore.Node.Changes;
+
+/// <summary>The log that a raise gives to a cluster that has had ballots.</summary>
+/// <param name="topology">The topology before the raise.</param>
+/// <param name="without">The members that the raise need not wait for.</param>
+internal sealed class FirstVoters(Topology topology, IReadOnlyList<string> without)
+{
+    /// <summary>The voters.</summary>
+    public Electorate Electorate =>
+        VoterChoice.AfterBallots(
+            topology,
+            [.. topology.Members.ToArray().Select(static member => member.Id).Where(id => !without.Contains(id.ToString()))]
+        );
+
+    /// <summary>True if the log can be opened while some members stay away. Otherwise a raise would leave a cluster that serves nothing.</summary>
+    public bool CanOpenWithout(IReadOnlyList<string> away)
+    {
+        var there = topology.Members.ToArray().Select(static member => member.Id).Where(id => !away.Contains(id.ToString())).ToHashSet();
+        var electorate = Electorate with { Copies = topology.Quorums.Writes };
+        var cluster = new ClusterSnapshot(topology.Members[0].Id, topology, new Ring(topology));
+        return electorate.Voters.Members.Count(there.Contains) >= electorate.CommitQuorum
+            && SlotSet.All().Slots().All(slot => Inheritance.AreEnough(cluster, slot, there.Contains));
+    }
+}

@@ -1,0 +1,108 @@
+using System.Globalization;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Logs;
+using Toystore.Node.Peers.Messages;
+using Toystore.Storage;
+using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Running;
+
+/// <summary>A cluster with ballots is killed, and comes back with a log (docs/protocols/levels.md).</summary>
+public sealed class InheritanceTests
+{
+    private static readonly ClusterShape Three = new() { HasLog = false };
+
+    [Fact]
+    public void A_write_that_the_first_leader_lacks_is_read_at_once() => TestCluster.Run(Three, static async cluster =>
+        {
+            await cluster.PassAsync(3000);
+            Assert.Equal("1", await cluster.AskAsync(1, "incr n"));
+            cluster.Crash(0);
+            await cluster.PassAsync(3000);
+            Assert.Equal("2", await cluster.AskAsync(1, "incr n"));
+            cluster.Crash(1);
+            cluster.Crash(2);
+
+            // Neither hints nor repairs bring it to the leader's copy.
+            cluster.Refuse(static (request, to) => to == 0 && request is PeerRequest.Store or PeerRequest.Many);
+            await cluster.StartWithLogAsync(0, 1, 2);
+            Assert.Equal("3", await cluster.AskAsync(0, "incr n"));
+        });
+
+    [Theory]
+    [InlineData(3, 3)]
+    [InlineData(3, 2)]
+    [InlineData(5, 5)]
+    [InlineData(5, 4)]
+    public void A_transaction_is_whole_or_absent_wherever_it_was_interrupted(int members, int started)
+    {
+        var outcomes = new HashSet<string>();
+        for (var messages = 0; messages < 16; messages++)
+        {
+            var delivered = messages;
+            TestCluster.Run(Three with { Members = members }, async cluster =>
+                outcomes.Add(await InterruptAsync(cluster, delivered, started))
+            );
+        }
+
+        Assert.Equal(["1", "2"], outcomes.Order());
+    }
+
+    [Fact]
+    public void The_log_stays_closed_until_a_majority_of_each_slot_has_answered() =>
+        TestCluster.Run(Three with { Members = 5 }, static async cluster =>
+        {
+            await cluster.PassAsync(3000);
+            Assert.Equal("1", await cluster.AskAsync(1, "incr n"));
+            CrashAll(cluster);
+            var starting = cluster.StartWithLogAsync(0, 1, 2);
+            await cluster.PassAsync(20_000);
+            Assert.False(starting.IsCompleted);
+
+            await cluster.StartAsync(3);
+            await starting;
+            Assert.Equal("2", await cluster.AskAsync(1, "incr n"));
+        });
+
+    // Runs a transaction of several slots, of which only some messages arrive. Returns the value that all its keys have with the log.
+    private static async Task<string> InterruptAsync(TestCluster cluster, int delivered, int started)
+    {
+        string[] keys = ["a", "b", "c", "d"];
+        string[] increments = [.. keys.Select(static key => $"incr {key}")];
+        await cluster.PassAsync(3000);
+        await cluster.ExecAsync(0, increments);
+        await cluster.PassAsync(200);
+        foreach (var link in cluster.Fabric.Links)
+        {
+            link.Rule = request => request is PeerRequest.Votes && delivered-- <= 0 ? Passage.LoseRequest : Passage.Deliver;
+        }
+
+        var running = cluster.ExecAsync(0, increments);
+        await cluster.PassAsync(20);
+        var wasAnswered = running.IsCompleted;
+        CrashAll(cluster);
+        cluster.Heal();
+
+        var nodes = Enumerable.Range(0, cluster.Nodes.Count).TakeLast(started).ToArray();
+        await cluster.StartWithLogAsync(nodes);
+        var values = await ReadAsync();
+        Assert.Single(values.Distinct());
+        Assert.True(!wasAnswered || values[0] == "2");
+
+        // The votes of a member that comes late are never read.
+        if (started < cluster.Nodes.Count)
+        {
+            await cluster.StartAsync(0);
+        }
+
+        await cluster.PassAsync(LogWorld.Settling);
+        Assert.Equal(values, await ReadAsync());
+        return values[0];
+
+        Task<string[]> ReadAsync() => Task.WhenAll(keys.Select(key => cluster.AskAsync(nodes[0], $"incrby {key} 0")));
+    }
+
+    private static void CrashAll(TestCluster cluster) => Enumerable.Range(0, cluster.Nodes.Count).ToList().ForEach(cluster.Crash);
+}
