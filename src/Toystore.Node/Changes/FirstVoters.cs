@@ -1,7 +1,8 @@
-using Toystore.Core;
 using Toystore.Core.Logs;
 using Toystore.Core.Placement;
+using Toystore.Core.Quorum;
 using Toystore.Node.Cluster;
+using Toystore.Node.Requests;
 using Toystore.Node.Running;
 
 namespace Toystore.Node.Changes;
@@ -25,6 +26,17 @@ internal sealed class FirstVoters(Topology topology, IReadOnlyList<string> witho
         var electorate = Electorate with { Copies = topology.Quorums.Writes };
         var cluster = new ClusterSnapshot(topology.Members[0].Id, topology, new Ring(topology));
         return electorate.Voters.Members.Count(there.Contains) >= electorate.CommitQuorum
-            && SlotSet.All().Slots().All(slot => Inheritance.AreEnough(cluster, slot, there.Contains));
+            && SlotSet.All().Slots().All(slot => Inheritance.AreEnough(cluster, slot, there.Contains) && CanStore(slot));
+
+        bool CanStore(Slot slot)
+        {
+            var owners = default(OwnerSet);
+            foreach (var (position, _) in cluster.Ring.AllOwners(slot).ToArray().Index().Where(each => there.Contains(each.Item)))
+            {
+                owners.Add(position);
+            }
+
+            return OwnersNeeded.Of(cluster, slot, isStrict: true).Missing(owners) == 0;
+        }
     }
 }

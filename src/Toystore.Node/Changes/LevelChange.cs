@@ -117,7 +117,14 @@ internal sealed class LevelChange(TopologyAgreement agreement, Func<IClusterView
             return $"{opening} {string.Join(", ", acceptors)} decide on the topology, and a majority of them must support that level. Start or upgrade one of {string.Join(", ", absent)} first. If they are gone for good, see `toystore topology force`.";
         }
 
-        return agreement.UsesLog && !new FirstVoters(agreement.Edition!.Topology, without).CanOpenWithout(unready)
+        if (!agreement.UsesLog || unready.Count == 0)
+        {
+            return null;
+        }
+
+        // A member that lacks some of its copies cannot answer in the place of one that is away.
+        var refilling = status.Members.Where(static member => member.Node?.SlotsUnknown > 0).Select(static member => member.Id);
+        return !new FirstVoters(agreement.Edition!.Topology, without).CanOpenWithout([.. unready, .. refilling])
             ? $"{opening} Without {string.Join(", ", unready)}, too few nodes are left for the log, or to answer for some keys. Start more of them. If they are gone for good, remove them with the old release first."
             : null;
     }

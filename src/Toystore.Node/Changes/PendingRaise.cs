@@ -7,7 +7,7 @@ internal static class PendingRaise
 {
     /// <summary>The reason why a cluster that has been raised does not serve yet.</summary>
     public const string Inheriting =
-        "The cluster has been raised, and its log is taking over the latest writes. That needs a majority of the nodes, and of each key's owners. Start those that `toystore status` shows as down.";
+        "The cluster has been raised, and its log is taking over the latest writes. That needs a majority of the nodes, and of each key's owners. Start those that are down. In the place of one that is gone for good, start a node with its id and an empty directory.";
 
     /// <summary>Returns the sentence with which every such message begins.</summary>
     public static string Opening(int level) =>

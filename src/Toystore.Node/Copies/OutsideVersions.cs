@@ -24,6 +24,7 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
     private readonly Dictionary<Key, Unlogged> _records = [];
     private readonly SlotSet _overflowed = new(); // slots with further records, for which the list had no room
     private long _inReachAt = mint.Now.Milliseconds; // also read without the lock
+    private Slot? _beingListed; // the slot in which a scan has last found a record while the list had room
     private int _count; // of the records, to be read without the lock
 
     /// <summary>Raised when the list gets its first record.</summary>
@@ -87,13 +88,24 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
             var found = place.KeyOf(Key.From(key.ToArray()));
             if (RecordFormat.TryDecodeWithoutValues(found, record, out var container, out _))
             {
-                NoteChange(found, Container.Empty, container);
+                foreach (var version in container.Siblings)
+                {
+                    if (IsOutside(version.Dot, container.Context.Floor))
+                    {
+                        Note(found, version.Dot, isScanned: true);
+                    }
+                }
             }
         }
     }
 
     /// <summary>Notes one version of a copy.</summary>
-    public void Note(in StoreKey place, Dot dot)
+    /// <param name="place">The place of the record.</param>
+    /// <param name="dot">The version.</param>
+    /// <param name="isScanned">
+    /// True for a scan, which lists a slot to its end. A slot with more records than the list takes would otherwise be scanned for ever.
+    /// </param>
+    public void Note(in StoreKey place, Dot dot, bool isScanned = false)
     {
         if (!IsOutside(dot, floors[place.Slot]) || cluster.Now.IsLocal(place.Key.Span))
         {
@@ -104,11 +116,17 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
         lock (_lock)
         {
             isFirst = _records.Count == 0;
+            var hasRoom = _records.Count < RecordsMax;
+            if (isScanned && hasRoom)
+            {
+                _beingListed = place.Slot;
+            }
+
             if (_records.TryGetValue(place.Key, out var known))
             {
                 _records[known.Key] = new Unlogged(known.Key, known.Dots.With(dot), dot.Time < known.Lowest ? dot.Time : known.Lowest);
             }
-            else if (_records.Count < RecordsMax)
+            else if (hasRoom || (isScanned && _beingListed == place.Slot))
             {
                 var key = Key.From(place.Key.Span.ToArray());
                 _records[key] = new Unlogged(key, VersionVector.Of(dot), dot.Time);

@@ -54,6 +54,13 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
     /// <summary>The task that completes when every readable slot has been scanned once.</summary>
     public Task Built => _built.Task;
 
+    /// <summary>The slots whose last scan has failed. The set is replaced, never changed.</summary>
+    public SlotSet Unreadable
+    {
+        get => Volatile.Read(ref field);
+        private set => Volatile.Write(ref field, value);
+    } = new();
+
     /// <summary>Notes that a record of a slot was repaired, so that the slot may be readable again.</summary>
     public void TryAgain(Slot slot) => _repairedSlots.Enqueue(slot);
 
@@ -171,6 +178,7 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
 
                 NoteReadable(lot.Slots);
                 lot.Slots.ForEach(slot => _notBefore.Remove(slot));
+                Unreadable = Unreadable.Except(lot.Set);
                 AdaptLotSize(lot.Slots.Count, _keys - before);
             }
             catch (StoreException problem)
@@ -235,6 +243,7 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
 
         var pause = _notBefore.ContainsKey(lot[0]) ? AfterFailure : AfterFirstFailure;
         _notBefore[lot[0]] = time.GetTimestamp() + (long)(pause.TotalSeconds * time.TimestampFrequency);
+        Unreadable = Unreadable.Union(new SlotSet(lot));
         Log.NotScanned(logger, lot[0], problem.Message);
     }
 

@@ -66,7 +66,7 @@ internal sealed class LogParts
             BeginTenure = BeginTenure,
             Committed = seams.Committed,
         };
-        OldVotes = new OldVotes(basis.Cluster, seams.Store, copies.Known, copies.Outside!, seams.Time);
+        OldVotes = new OldVotes(basis.Cluster, seams.Store, copies.Known, copies.Trees, copies.Outside!, seams.Time);
         Owner = new Owner(basis.Cluster, seams.Store, copies.Replica, copies.Positions!, copies.Outside!, elements, OldVotes, basis.Random);
         _owners = new OwnerCalls(basis.Cluster, parts.Peers, parts.Reach, Owner, basis.Limits, basis.Wheel, seams.Time);
         Batches = new BatchService(Log, _rank, _waiters, basis.Cluster, parts.Peers, basis.Wheel, seams.Time);

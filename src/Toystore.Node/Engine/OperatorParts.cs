@@ -86,6 +86,7 @@ internal sealed class OperatorParts
     private string? WhyNoWrites =>
         _healing.Introductions.IsInDoubt ? ServingState.InDoubt
         : _basis.Clock.State == ClockState.Checking ? ClusterClock.Checking
+        : _basis.Cluster.Now.IsInheriting ? PendingRaise.Inheriting
         : _copies.Marks.TakesNew ? null
         : "The node has just started, and refuses writes until it has heard from another member.";
 

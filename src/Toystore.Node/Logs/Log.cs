@@ -28,6 +28,9 @@ internal static partial class Log
     )]
     public static partial void Inherited(this ILogger logger, int records);
 
+    [LoggerMessage(3207, LogLevel.Warning, "The upgrade lacks answers for {Slots} slots. It waits for {Members}, down or still scanning.")]
+    public static partial void AwaitsInheritance(this ILogger logger, int slots, string members);
+
     [LoggerMessage(3204, LogLevel.Information, "This node asks {Successor} to lead the log.")]
     public static partial void HandsOver(this ILogger logger, NodeId successor);
 }

@@ -32,6 +32,7 @@ internal sealed class Inheritance(
 )
 {
     private static readonly TimeSpan BetweenSurveys = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan BetweenWarnings = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan PageTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>True if the given members are enough to answer for a slot: as many as a ballot needed, or all that are left.</summary>
@@ -44,7 +45,7 @@ internal sealed class Inheritance(
     /// <summary>Returns true once the log has it all. If the term ends first, it returns false or never.</summary>
     public async Task<bool> TryTakeAsync()
     {
-        while (true)
+        for (var warnAt = Deadline.After(BetweenWarnings, time); ; )
         {
             var now = cluster.Now;
             var members = now.MembersOf(now);
@@ -59,7 +60,8 @@ internal sealed class Inheritance(
                 .Zip(answers)
                 .Where(static each => each.Second is not null)
                 .ToDictionary(each => each.First, each => each.Second!);
-            if (SlotSet.All().Slots().All(slot => IsAnswered(now, slot, shown)))
+            var unanswered = SlotSet.All().Slots().Where(slot => !IsAnswered(now, slot, shown)).ToList();
+            if (unanswered.Count == 0)
             {
                 await CommitAsync(
                     from each in shown
@@ -68,6 +70,12 @@ internal sealed class Inheritance(
                     select vote
                 );
                 return true;
+            }
+
+            if (warnAt.HasPassed(time))
+            {
+                warnAt = Deadline.After(BetweenWarnings, time);
+                logger.AwaitsInheritance(unanswered.Count, string.Join(", ", members.Except(shown.Keys)));
             }
 
             await Task.Delay(BetweenSurveys, time);

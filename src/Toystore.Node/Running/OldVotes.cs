@@ -13,8 +13,14 @@ namespace Toystore.Node.Running;
 /// The promises and votes that a release with ballots has left on this node's disk. The log's first leader reads them (<see
 /// cref="Inheritance"/>). As a background job it deletes them, so it is started only once the log is open.
 /// </summary>
-internal sealed class OldVotes(CurrentCluster cluster, IStore store, KnownSlots known, OutsideVersions outside, TimeProvider time)
-    : BackgroundLoop
+internal sealed class OldVotes(
+    CurrentCluster cluster,
+    IStore store,
+    KnownSlots known,
+    TreeBuilder trees,
+    OutsideVersions outside,
+    TimeProvider time
+) : BackgroundLoop
 {
     private const int PageRecords = 4096;
     private const int PageBytes = 1 << 20;
@@ -24,7 +30,8 @@ internal sealed class OldVotes(CurrentCluster cluster, IStore store, KnownSlots 
     /// <summary>Returns a page of the votes, but only once the log has all versions of this node's copies.</summary>
     public async Task<OwnerAnswer> ReadAsync(StoreKey? after)
     {
-        if (outside.SlotsUpTo(new HybridTime(ulong.MaxValue)).Count > 0)
+        var unreadable = trees.Unreadable; // nothing repairs these before the log is open
+        if (outside.SlotsUpTo(new HybridTime(ulong.MaxValue)).Except(unreadable).Count > 0)
         {
             return OwnerAnswer.Unable.Instance;
         }
@@ -36,7 +43,7 @@ internal sealed class OldVotes(CurrentCluster cluster, IStore store, KnownSlots 
             return OwnerAnswer.Unable.Instance; // some votes may have been deleted
         }
 
-        var vouched = known.KnownOf(SlotSet.OwnedBy(now.Ring, now.Self));
+        var vouched = known.KnownOf(SlotSet.OwnedBy(now.Ring, now.Self)).Except(unreadable);
         var votes = new List<(Slot, SlotVote)>();
         foreach (var record in records)
         {

@@ -225,11 +225,12 @@ public sealed class LevelChangeTests
         );
 
     [Theory]
-    [InlineData(2, true)]
-    [InlineData(3, false)]
-    public void A_member_is_left_out_only_if_the_others_can_open_the_log(int w, bool canOpen)
+    [InlineData(3, 2, true)]
+    [InlineData(3, 3, false)] // no entry is committed
+    [InlineData(5, 3, false)] // the records of its slots are never stored
+    public void A_member_is_left_out_only_if_the_others_can_open_the_log(int members, int w, bool canOpen)
     {
-        var topology = Topology.Found(Clusters.Id, Clusters.Of(3), new Quorums(3, 2, w), []);
+        var topology = Topology.Found(Clusters.Id, Clusters.Of(members), new Quorums(3, 2, w), []);
         Assert.Equal(canOpen, new FirstVoters(topology, ["n3"]).CanOpenWithout(["n3"]));
     }
 

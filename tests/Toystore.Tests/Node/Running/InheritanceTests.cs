@@ -1,9 +1,6 @@
-using System.Globalization;
-using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Logs;
 using Toystore.Node.Peers.Messages;
-using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
@@ -22,12 +19,19 @@ public sealed class InheritanceTests
             cluster.Crash(0);
             await cluster.PassAsync(3000);
             Assert.Equal("2", await cluster.AskAsync(1, "incr n"));
+            await cluster.PassAsync(3000); // until its votes are deleted
             cluster.Crash(1);
             cluster.Crash(2);
 
             // Neither hints nor repairs bring it to the leader's copy.
-            cluster.Refuse(static (request, to) => to == 0 && request is PeerRequest.Store or PeerRequest.Many);
+            cluster.Refuse(
+                (request, _) =>
+                    request is PeerRequest.Store or PeerRequest.Many or PeerRequest.StoreTogether
+                    || (request is PeerRequest.Rounds && !cluster.Nodes[0].Engine.Snapshot.IsInheriting)
+            );
             await cluster.StartWithLogAsync(0, 1, 2);
+            await cluster.PassAsync(1500);
+            Assert.Equal(0, cluster.Leader());
             Assert.Equal("3", await cluster.AskAsync(0, "incr n"));
         });
 
@@ -64,6 +68,41 @@ public sealed class InheritanceTests
             await cluster.StartAsync(3);
             await starting;
             Assert.Equal("2", await cluster.AskAsync(1, "incr n"));
+        });
+
+    [Fact]
+    public void An_unreadable_block_of_a_sole_member_costs_only_its_own_keys() =>
+        TestCluster.Run(new ClusterShape(1, 1, 1, 1) { HasLog = false }, static async cluster =>
+        {
+            await cluster.AskAsync(0, "set damaged 1");
+            await cluster.AskAsync(0, "set n 1");
+            cluster.Crash(0);
+            var starting = cluster.StartWithLogAsync(0);
+            cluster.Nodes[0].Store.SpoilBlockOf("damaged");
+            await cluster.PassAsync(10_000);
+
+            Assert.True(starting.IsCompletedSuccessfully);
+            Assert.NotEqual(0, cluster.Nodes[0].Engine.Trees.Unreadable.Count);
+            Assert.Equal("2", await cluster.AskAsync(0, "incr n"));
+        });
+
+    [Fact]
+    [Slow]
+    public void A_slot_with_more_recent_records_than_an_owner_lists_is_taken_over() =>
+        TestCluster.Run(new ClusterShape(1, 1, 1, 1) { HasLog = false }, static async cluster =>
+        {
+            for (var part = 0; part < 21; part++)
+            {
+                var members = Enumerable.Range(part * 10_000, 10_000).Select(static member => $"{{t}}{member} 1");
+                Assert.Equal("OK", await cluster.CallAsync(0, $"mset {string.Join(' ', members)}"));
+            }
+
+            cluster.Crash(0);
+            var starting = cluster.StartWithLogAsync(0);
+            await cluster.PassAsync(10_000);
+
+            Assert.True(starting.IsCompletedSuccessfully);
+            Assert.Equal("2", await cluster.AskAsync(0, "incr {t}209999"));
         });
 
     // Runs a transaction of several slots, of which only some messages arrive. Returns the value that all its keys have with the log.
