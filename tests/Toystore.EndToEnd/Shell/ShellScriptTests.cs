@@ -70,8 +70,8 @@ public sealed partial class ShellScriptTests : RealProcessTests
     [Theory]
     [InlineData("", 35, false)]
     [InlineData("quick", 15, false)]
-    [InlineData("rest", 35, true)]
-    [InlineData("full", 35, true)]
+    [InlineData("rest", 45, true)]
+    [InlineData("full", 45, true)]
     public async Task A_check_ends_with_its_total_and_only_the_long_ones_install_programs(string form, int passed, bool installs)
     {
         FakeDotnet(PassingTests);
@@ -104,8 +104,8 @@ public sealed partial class ShellScriptTests : RealProcessTests
     }
 
     [Theory]
-    [InlineData("nothing", 0, "70 passed, 0 failed")]
-    [InlineData("--filter-trait Category=Smoke", 1, "67 passed, 2 failed, 1 skipped")]
+    [InlineData("nothing", 0, "80 passed, 0 failed")]
+    [InlineData("--filter-trait Category=Smoke", 1, "77 passed, 2 failed, 1 skipped")]
     [InlineData("csharpier", 1, "35 passed, 1 failed")]
     [InlineData("build Toystore.slnx", 1, "0 passed, 2 failed")]
     public async Task CI_runs_both_checks_whatever_fails_and_ends_with_one_total(string failing, int exitCode, string total)

@@ -1,5 +1,3 @@
-using Toystore.Core.Placement;
-using Toystore.Node.Logs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
