@@ -48,7 +48,10 @@ internal sealed class Ways(
         var slot = Slot.Of(key);
         var quorums = cluster.Ring.QuorumsOf(slot);
         var needed = options.R ?? quorums.Reads;
-        var asksOwners = options.R is not null || (options.Policy ?? cluster.Topology.PolicyFor(key)) == ConflictPolicy.Siblings;
+        var asksOwners =
+            options.R is not null
+            || (options.Policy ?? cluster.Topology.PolicyFor(key)) == ConflictPolicy.Siblings
+            || ReliesOnLargeReads(quorums);
         if (
             IsBelowOverlap(options.R, quorums.Copies, ConditionalWrites.CopiesOf(quorums))
             || RequestQuorums.ProblemOf(needed, "R", quorums, cluster) is not null
@@ -152,6 +155,10 @@ internal sealed class Ways(
 
     // True for a quorum that is no majority, and would not meet that of the log's requests either.
     private static bool IsBelowOverlap(int? asked, int copies, int ofLog) => asked <= copies / 2 && asked + ofLog <= copies;
+
+    // With such quorums, a few owners that are cut off from the log acknowledge a write, and only a read of R owners is sure to meet it.
+    private static bool ReliesOnLargeReads(Quorums quorums) =>
+        quorums.Writes <= quorums.Copies / 2 && quorums.Reads + quorums.Writes > quorums.Copies;
 
     private static WriteOutcome FailureOf(Reply reply, int copies) =>
         reply switch
@@ -261,7 +268,9 @@ internal sealed class Ways(
             return Refusals.TooFewVoters;
         }
 
-        if (BuildsOnCopies(write) && (needsLog || !isBelowOverlap) && await CatchUpAsync(write) is { } problem)
+        // A delete without a context removes only what it finds, and the copies may not have the value yet.
+        var deletesWhatItFinds = write is { Value: null, Options.Context: null };
+        if (BuildsOnCopies(write) && (needsLog || !isBelowOverlap || deletesWhatItFinds) && await CatchUpAsync(write) is { } problem)
         {
             return problem;
         }

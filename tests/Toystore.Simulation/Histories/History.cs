@@ -377,21 +377,27 @@ internal sealed partial class History
         (stored.Sibling.RequestId is { } request && _byRequest.TryGetValue(request, out var write))
         || _byName.TryGetValue(NameIn(stored.Sibling.Value.Span), out write)
             ? write
-        : stored.Sibling is { Kind: ValueKind.Tombstone, RequestId: null }
-            ? ExpiredAtOnce(stored.Key, stored.Sibling.Dot) ?? UnnamedDelete(stored.Key, stored.Sibling.Dot)
+        : stored.Sibling is { Kind: ValueKind.Tombstone, RequestId: null } ? WriterOfTombstone(stored.Node, stored.Key, stored.Sibling.Dot)
         : null;
 
-    // As in Redis, the log's leader runs a SET whose expiry has passed as a delete.
-    private WriteOp? ExpiredAtOnce(Key key, Dot dot) =>
-        dot.Actor.Node != default
-            ? null
-            : _keys
-                .GetValueOrDefault(key)
-                ?.Writes.FindLast(write =>
-                    write is { Options.RequestId: null, MayHaveHappened: true }
-                    && write.ExpiresAt <= dot.Time.Physical.ToDateTimeOffset()
-                    && (write.Dots.Contains(dot) || (write.Dots.Count == 0 && write.Told != Told.Done))
-                );
+    private WriteOp? WriterOfTombstone(int node, Key key, Dot dot) =>
+        dot.Actor.Node == default ? ExpiredAtOnce(key, dot) ?? UnnamedDelete(key, dot)
+        : _cluster.EngineOf(node)?.Snapshot.HasLog == true ? UnnamedDelete(key, dot) ?? ExpiredAtOnce(key, dot)
+        : UnnamedDelete(key, dot);
+
+    // As in Redis, the log's leader runs a SET whose expiry has passed as a delete, and so does its fallback.
+    // Its tombstone has no name, so it is taken for that of the oldest such SET that is under way.
+    private WriteOp? ExpiredAtOnce(Key key, Dot dot)
+    {
+        var candidates = (_keys.GetValueOrDefault(key)?.Writes ?? []).FindAll(write =>
+            write is { Options.RequestId: null, MayHaveHappened: true }
+            && write.ExpiresAt <= dot.Time.Physical.ToDateTimeOffset()
+            && (write.Dots.Contains(dot) || (write.Dots.Count == 0 && write.Told != Told.Done))
+        );
+        return candidates.Find(write => write.Dots.Contains(dot))
+            ?? candidates.Find(static write => write.Told == Told.Nothing)
+            ?? candidates.LastOrDefault();
+    }
 
     // The first try of an earlier delete may reach a disk after the try that was acknowledged.
     private WriteOp? UnnamedDelete(Key key, Dot dot) =>

@@ -18,6 +18,9 @@ internal sealed class Upgrade(World world, UpgradePlan plan, Chance chance)
 
     private List<SimulatedNode> Present => world.Nodes.FindAll(node => !_isAway || node != _victim);
 
+    // A founder that was killed early has yet to be refilled. It cannot open a log in the place of a member that is away.
+    private bool NeedsAll => world.Shape.Log is not null && Present.Exists(static node => node.Engine?.Known.LacksAny == true);
+
     /// <summary>Starts the nodes, and ends when they have founded the cluster.</summary>
     public async Task BeginAsync()
     {
@@ -52,7 +55,7 @@ internal sealed class Upgrade(World world, UpgradePlan plan, Chance chance)
         if (_isAway)
         {
             var finishing = Task.CompletedTask;
-            await RequireAsync("does not serve without the member that was left out", FinishUnlessServing, Pause);
+            await RequireAsync("does not serve without the member that was left out", () => NeedsAll ? null : FinishUnlessServing(), Pause);
             await finishing;
             await ReturnAsync();
 

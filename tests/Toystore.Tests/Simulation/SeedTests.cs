@@ -182,6 +182,25 @@ public sealed class SeedTests
     public void A_quorum_write_reaches_the_log_although_its_other_owners_are_down() =>
         AssertPasses(119_500_014, reaches: ["leads the log"]);
 
+    [Theory]
+    [InlineData(107_501_220)]
+    [InlineData(123_501_213)]
+    public void With_W_1_and_R_3_a_read_meets_a_write_that_was_cut_off_from_the_log(ulong seed) =>
+        AssertPasses(seed, reaches: ["leads the log"]);
+
+    [Fact]
+    public void A_delete_with_W_1_removes_a_value_that_only_the_log_has() => AssertPasses(121_501_211, reaches: ["deletes v21 from k3"]);
+
+    [Theory]
+    [InlineData(111_501_254)]
+    [InlineData(113_501_212)]
+    public void The_tombstone_of_a_SET_that_has_expired_is_known_to_be_its_own(ulong seed) =>
+        AssertPasses(seed, reaches: ["leads the log"]);
+
+    [Fact]
+    public void A_raise_to_the_log_waits_for_a_member_while_another_is_being_refilled() =>
+        AssertPasses(105_501_232, reaches: ["has taken over from the ballots"]);
+
     private static void AssertPasses(ulong seed, string[] reaches, int[]? faults = null)
     {
         var failure = Replay.Failure(seed, reaches, faults);

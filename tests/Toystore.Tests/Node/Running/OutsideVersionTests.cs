@@ -28,6 +28,30 @@ public sealed class OutsideVersionTests
         });
 
     [Fact]
+    public void A_delete_with_W_1_removes_a_value_that_the_copies_lack_yet() =>
+        LogWorld.Run(async cluster =>
+        {
+            await cluster.PutAsync(1, "new:k", "old");
+            Assert.IsType<WriteOutcome.Done>(await cluster[2].DeleteAsync("new:k", new WriteOptions { W = 1 }));
+            await cluster.PassAsync(LogWorld.Settling);
+
+            Assert.Equal("-", await cluster.ReadAsync(1, "new:k"));
+        });
+
+    [Fact]
+    public void With_W_1_and_R_3_a_read_meets_a_write_that_the_log_lacks() =>
+        LogWorld.Run(LogWorld.Three with { R = 3, W = 1 }, async cluster =>
+        {
+            await cluster.PutAsync(0, "lww:k", "old");
+            cluster.Part(2);
+            await cluster.PassAsync(2000);
+            await cluster.PutAsync(2, "lww:k", "new");
+            cluster.Heal();
+
+            Assert.Equal("new", await cluster.ReadAsync(0, "lww:k"));
+        });
+
+    [Fact]
     public void A_quorum_read_gives_the_log_what_it_shows() =>
         LogWorld.Run(async cluster =>
         {
