@@ -9,7 +9,7 @@ namespace Toystore.Core.Voting;
 /// </remarks>
 internal static class OpenVotes
 {
-    /// <summary>Returns the records of the proposals to keep. <paramref name="votes"/>: all votes of a majority of each slot's owners.</summary>
+    /// <summary>Returns the records to keep. <paramref name="votes"/>: those of a majority of each slot's owners.</summary>
     public static IEnumerable<VotedRecord> RecordsToKeep(IEnumerable<(Slot Slot, SlotVote Vote)> votes)
     {
         var latest = votes

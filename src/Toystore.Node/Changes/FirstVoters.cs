@@ -19,7 +19,7 @@ internal sealed class FirstVoters(Topology topology, IReadOnlyList<string> witho
             [.. topology.Members.ToArray().Select(static member => member.Id).Where(id => !without.Contains(id.ToString()))]
         );
 
-    /// <summary>True if the log can be opened while some members stay away. Otherwise a raise would leave a cluster that serves nothing.</summary>
+    /// <summary>True if the log can be opened while some members stay away. Otherwise the raised cluster would serve nothing.</summary>
     public bool CanOpenWithout(IReadOnlyList<string> away)
     {
         var there = topology.Members.ToArray().Select(static member => member.Id).Where(id => !away.Contains(id.ToString())).ToHashSet();

@@ -167,7 +167,7 @@ internal sealed class ClusterSnapshot
     /// <summary>True while the cluster is at an old level. The node then serves nothing (docs/protocols/levels.md).</summary>
     public bool AwaitsRaise => Topology.Level.Number < ClusterLevel.Newest;
 
-    /// <summary>True from the raise until the log has taken over what the ballots have left. The node serves no clients meanwhile.</summary>
+    /// <summary>True from the raise until the log has taken over what the ballots have left. No client is served meanwhile.</summary>
     public bool IsInheriting => Electorate is { IsOpen: false };
 
     /// <summary>

@@ -77,6 +77,7 @@ public sealed class InheritanceTests
             cluster.Crash(0);
             var starting = cluster.StartWithLogAsync(0);
             cluster.Nodes[0].Store.SpoilBlockOf("damaged");
+            cluster.Nodes[0].Store.SpoilsVisits = true;
             await cluster.PassAsync(10_000);
 
             Assert.True(starting.IsCompletedSuccessfully);

@@ -126,6 +126,9 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
     /// </summary>
     public void SpoilBlockOf(Key key) => _inSpoiledBlock.Add(key);
 
+    /// <summary>True if damaged blocks also end the scans that build the trees.</summary>
+    public bool SpoilsVisits { get; set; }
+
     /// <summary>True if the block with this key's record is damaged.</summary>
     public bool IsSpoiled(Key key) => _inSpoiledBlock.Contains(key);
 
@@ -261,7 +264,7 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
     }
 
     public ValueTask<IStoreSnapshot> VisitAsync(IReadOnlyList<Slot> slots, Action<Slot> visit, CancellationToken cancellationToken) =>
-        kept.VisitAsync(slots, visit, cancellationToken);
+        SpoilsVisits ? VisitSpoiledAsync(slots, visit, cancellationToken) : kept.VisitAsync(slots, visit, cancellationToken);
 
     public IStoreSnapshot TakeSnapshot() => kept.TakeSnapshot();
 
@@ -310,5 +313,29 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
         }
 
         return copy;
+    }
+
+    private async ValueTask<IStoreSnapshot> VisitSpoiledAsync(
+        IReadOnlyList<Slot> slots,
+        Action<Slot> visit,
+        CancellationToken cancellationToken
+    ) => new SpoiledSnapshot(await kept.VisitAsync(slots, visit, cancellationToken), this);
+
+    private sealed class SpoiledSnapshot(IStoreSnapshot whole, FaultyStore store) : IStoreSnapshot
+    {
+        public async ValueTask<StorePage> ScanAsync(
+            StorePlace first,
+            ScanStart start,
+            StorePlace last,
+            int recordsMax,
+            int bytesMax,
+            CancellationToken cancellationToken
+        )
+        {
+            var page = await whole.ScanAsync(first, start, last, recordsMax, bytesMax, cancellationToken);
+            return page.Records.Any(record => store.IsSpoiled(record.Key.Key)) ? throw new StoreException("A block is damaged.") : page;
+        }
+
+        public void Dispose() => whole.Dispose();
     }
 }

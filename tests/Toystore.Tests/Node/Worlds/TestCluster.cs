@@ -248,6 +248,11 @@ internal sealed class TestCluster
     public Task StartWithLogAsync(params int[] nodes)
     {
         _topology = _topology.With(VoterChoice.AfterBallots(_topology, [.. nodes.Select(node => Nodes[node].Id)]));
+        foreach (var slot in SlotSet.All().Slots())
+        {
+            Nodes.ForEach(node => node.Store.Trees.Suspect(slot)); // a real process scans all slots when it starts
+        }
+
         return Task.WhenAll(nodes.Select(node => StartAsync(node)));
     }
 
