@@ -18,8 +18,12 @@ internal sealed class Upgrade(World world, UpgradePlan plan, Chance chance)
 
     private List<SimulatedNode> Present => world.Nodes.FindAll(node => !_isAway || node != _victim);
 
-    // A founder that was killed early has yet to be refilled. It cannot open a log in the place of a member that is away.
-    private bool NeedsAll => world.Shape.Log is not null && Present.Exists(static node => node.Engine?.Known.LacksAny == true);
+    // A founder that was killed early has yet to be refilled. It cannot open a log in the place of a member that is away, so the
+    // raise is refused. A cluster that has been raised has no such excuse.
+    private bool NeedsAll =>
+        world.Shape.Log is not null
+        && Present.TrueForAll(static node => node.Engine?.Snapshot.AwaitsRaise == true)
+        && Present.Exists(static node => node.Engine!.Known.LacksAny);
 
     /// <summary>Starts the nodes, and ends when they have founded the cluster.</summary>
     public async Task BeginAsync()
