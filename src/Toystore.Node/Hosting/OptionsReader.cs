@@ -165,7 +165,6 @@ internal static class OptionsReader
                     Keys = keys,
                     Swim = swim,
                     SettingsToFound = settings,
-                    UsesLog = Environment.GetEnvironmentVariable("TOYSTORE_TEST_LOG") == "1",
                     DefaultSettings = new ClusterSettings(NewCluster.Order, WithoutMajority.Merge),
                     PolicyToFound = NewCluster.Policy,
                 }

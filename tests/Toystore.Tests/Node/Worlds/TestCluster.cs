@@ -29,8 +29,8 @@ internal sealed record ClusterShape(int Members = 3, int N = 3, int R = 2, int W
     /// <summary>True for the few owner sets of a new cluster; false for mixed ones, among which a test finds any owners.</summary>
     public bool IsLaidOut { get; init; }
 
-    /// <summary>True for a cluster with a log in the place of ballots. <c>TOYSTORE_TEST_LOG=1</c> makes that the default.</summary>
-    public bool HasLog { get; init; } = Environment.GetEnvironmentVariable("TOYSTORE_TEST_LOG") == "1";
+    /// <summary>True for a cluster with a log in the place of ballots.</summary>
+    public bool HasLog { get; init; } = true;
 
     public Action<ToystoreOptions>? Set { get; init; }
 
