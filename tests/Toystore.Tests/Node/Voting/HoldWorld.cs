@@ -25,21 +25,6 @@ internal static class HoldWorld
                 .Where(node => cluster.Nodes[node].IsUp && cluster.StateAt(node, key) != HoldState.Free),
         ];
 
-    /// <summary>Delays some of a node's requests to others, but not their answers.</summary>
-    public static void Delay(
-        this TestCluster cluster,
-        int from,
-        Predicate<PeerRequest> isSlow,
-        int milliseconds,
-        params IEnumerable<int> to
-    )
-    {
-        foreach (var other in to)
-        {
-            cluster.Link(from, other).DelayOf = request => TimeSpan.FromMilliseconds(isSlow(request) ? milliseconds : 0);
-        }
-    }
-
     public static bool IsStoreOfRound(PeerRequest request) => request is PeerRequest.Votes { Kind: VoteKind.Store, Each.Length: > 0 };
 
     public static bool IsProposal(PeerRequest request) => request is PeerRequest.Votes { Kind: VoteKind.Propose };

@@ -14,10 +14,6 @@ internal static class VotingWorld
     /// <summary>Five members, N = 3. Node 0 is the hub.</summary>
     public static readonly ClusterShape Five = new(Members: 5);
 
-    /// <summary>Returns a key whose owners are these, with the first as its leader.</summary>
-    public static Key KeyOf(this TestCluster cluster, params int[] owners) =>
-        cluster.KeyWhere(found => found[0] == owners[0] && found.Order().SequenceEqual(owners.Order()));
-
     /// <summary>Returns the node that leads a key's slot, as the last node finds it.</summary>
     public static async Task<int> LeaderOfAsync(this TestCluster cluster, Key key)
     {

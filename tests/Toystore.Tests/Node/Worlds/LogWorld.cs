@@ -15,7 +15,7 @@ internal static class LogWorld
     /// <summary>The time in which a healthy cluster writes all behind and cuts its log, in milliseconds.</summary>
     public const int Settling = 10_000;
 
-    public static readonly ClusterShape Three = new() { HasLog = true };
+    public static readonly ClusterShape Three = new();
 
     public static readonly ClusterShape Five = Three with { Members = 5 };
 
@@ -76,6 +76,25 @@ internal static class LogWorld
             }
         }
     }
+
+    /// <summary>Delays some of a node's requests to others, but not their answers.</summary>
+    public static void Delay(
+        this TestCluster cluster,
+        int from,
+        Predicate<PeerRequest> isSlow,
+        int milliseconds,
+        params IEnumerable<int> to
+    )
+    {
+        foreach (var other in to)
+        {
+            cluster.Link(from, other).DelayOf = request => TimeSpan.FromMilliseconds(isSlow(request) ? milliseconds : 0);
+        }
+    }
+
+    /// <summary>Returns a key whose owners are these, with the first in the first place.</summary>
+    public static Key KeyOf(this TestCluster cluster, params int[] owners) =>
+        cluster.KeyWhere(found => found[0] == owners[0] && found.Order().SequenceEqual(owners.Order()));
 
     /// <summary>Returns a node's copy of a key.</summary>
     public static async Task<Container> CopyAsync(this TestCluster cluster, int node, Key key)
