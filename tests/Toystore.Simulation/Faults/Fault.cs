@@ -100,7 +100,7 @@ internal enum FaultKind
     /// <summary>The nodes fall into two groups that do not hear each other, but for one node, which hears both.</summary>
     Bridge,
 
-    /// <summary>Many requests to vote or to store are late, on all links. Reads and replies overtake them.</summary>
+    /// <summary>Many requests to store are late, on all links. Reads and replies overtake them.</summary>
     LateStores,
 
     /// <summary>Nothing gets from a node's region to any other, or back.</summary>

@@ -280,10 +280,7 @@ internal sealed class FaultDriver
         return Task.WhenAll(nodes.Select(node => StayDownAsync(node, fault)));
     }
 
-    private StoreArea AreaDamagedBy(Fault fault) =>
-        fault.Severity < 0.1 ? StoreArea.System
-        : _world.Shape.ExcusesNoDamage && fault.Number % 4 == 0 ? StoreArea.Votes
-        : StoreArea.Data;
+    private static StoreArea AreaDamagedBy(Fault fault) => fault.Severity < 0.1 ? StoreArea.System : StoreArea.Data;
 
     // Where an oracle excuses nothing, the copy first has to be old enough for the other members to detect it.
     private async Task RollBackLaterAsync(SimulatedNode node, Fault fault, DiskSnapshot copy, ulong tideOfCopy)

@@ -108,7 +108,7 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
         command.OverAt = command.EndedAt + (command.Told == Told.Unknown ? (5 * Plan.Timeout) + TimeSpan.FromSeconds(0.2) : TimeSpan.Zero);
         command.DotsUntil = command.Told == Told.Unknown ? UnixTime.From(history.Clocks.Latest + (command.OverAt - command.EndedAt)) : null;
         command.WasUndisturbed = IsUndisturbedSince(command) && command.EndedAt - command.BeganAt < Plan.Timeout / 4;
-        command.Shown.ForEach(shown => Moved(command.Key, shown.Name)); // the move may be of the same round, and not answered yet
+        command.Shown.ForEach(shown => Moved(command.Key, shown.Name)); // the move may be of the same batch, and not answered yet
         if (command is { Kind: CommandKind.Move, Shown: [var (_, name)] } && Moved(command.Target, name) is { Adder: null } moved)
         {
             moved.Adder = command;
@@ -267,7 +267,7 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
         return Find(target, name);
     }
 
-    // A write that is not atomic may have been acknowledged by stand-ins, so the disks say who has it. Its round is among those that were
+    // A write that is not atomic may have been acknowledged by stand-ins, so the disks say who has it. Its records are among those that were
     // stored while it ran, and all of these count.
     private int HoldersOf(CommandOp command)
     {
@@ -277,23 +277,9 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
             .SelectMany(static each => each.Value)
             .Where(command.MayHaveWritten)
             .ToList();
-        if (cluster.WritesBehind)
-        {
-            // Reads ask the log, not the owners, so they need not show a fallback's write until its hint has arrived.
-            var isLogged = written.TrueForAll(static version => version.Dot.Actor.Node == default);
-            return isLogged ? QuorumsOf(command.Key).Strict.Writes : 0;
-        }
 
-        var own = command.Items.SelectMany(static item => item.Versions).ToList();
-        var isBatched = own.Count > 0 && own.Count == command.Items.Count && own.TrueForAll(static version => version.Batch.Count > 1);
-        var until = isBatched ? own.Max(static version => version.Batch[^1].Moment) : long.MaxValue; // a stand-in stores keys one by one
-        var holders = history
-            .Ledger.OwnersOf(command.Key, Group.Voters)
-            .Count(owner =>
-                written.TrueForAll(version =>
-                    version.Moment > until || history.Ledger.Visible(owner, version.Record).StateOf(version.Dot) != DotState.Unheard
-                )
-            );
-        return holders >= QuorumsOf(command.Key).Strict.Writes && cluster.Ring.Voters.StageOf(slot) == MoveStage.Settled ? holders : 0;
+        // Reads ask the log, not the owners, so they need not show a fallback's write until its hint has arrived.
+        var isLogged = written.TrueForAll(static version => version.Dot.Actor.Node == default);
+        return isLogged ? QuorumsOf(command.Key).Strict.Writes : 0;
     }
 }

@@ -377,13 +377,11 @@ internal sealed partial class History
         (stored.Sibling.RequestId is { } request && _byRequest.TryGetValue(request, out var write))
         || _byName.TryGetValue(NameIn(stored.Sibling.Value.Span), out write)
             ? write
-        : stored.Sibling is { Kind: ValueKind.Tombstone, RequestId: null } ? WriterOfTombstone(stored.Node, stored.Key, stored.Sibling.Dot)
+        : stored.Sibling is { Kind: ValueKind.Tombstone, RequestId: null } ? WriterOfTombstone(stored.Key, stored.Sibling.Dot)
         : null;
 
-    private WriteOp? WriterOfTombstone(int node, Key key, Dot dot) =>
-        dot.Actor.Node == default ? ExpiredAtOnce(key, dot) ?? UnnamedDelete(key, dot)
-        : _cluster.EngineOf(node)?.Snapshot.HasLog == true ? UnnamedDelete(key, dot) ?? ExpiredAtOnce(key, dot)
-        : UnnamedDelete(key, dot);
+    private WriteOp? WriterOfTombstone(Key key, Dot dot) =>
+        dot.Actor.Node == default ? ExpiredAtOnce(key, dot) ?? UnnamedDelete(key, dot) : UnnamedDelete(key, dot) ?? ExpiredAtOnce(key, dot);
 
     // As in Redis, the log's leader runs a SET whose expiry has passed as a delete, and so does its fallback.
     // Its tombstone has no name, so it is taken for that of the oldest such SET that is under way.

@@ -64,15 +64,9 @@ internal interface IClusterUnderTest
 
     /// <summary>
     /// The longest time in which a healthy cluster brings an acknowledged write to the copies, unless it is a quorum request
-    /// (<see cref="WriteOp.IsQuorumRequest"/>). Zero if every write is there when it is acknowledged.
+    /// (<see cref="WriteOp.IsQuorumRequest"/>).
     /// </summary>
     TimeSpan WriteBehindMax => TimeSpan.Zero;
-
-    /// <summary>True if an acknowledged write may reach the copies later (<see cref="WriteBehindMax"/>).</summary>
-    bool WritesBehind => WriteBehindMax > TimeSpan.Zero;
-
-    /// <summary>True if nodes take so few requests at once that they may stop reading a pipeline until its earlier requests end.</summary>
-    bool MayPausePipelines => false;
 
     /// <summary>How far clocks may be apart before a reading is not adopted.</summary>
     TimeSpan ClockSkewMax { get; }

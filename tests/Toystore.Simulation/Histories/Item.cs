@@ -28,7 +28,7 @@ internal sealed class Item(Key key, string field, string name)
     public bool IsRefused { get; set; }
 
     /// <summary>
-    /// The versions that have carried it: none if it was removed in the round that added it, several if it got a new dot.
+    /// The versions that have carried it: none if it was removed in the entry that added it, several if it got a new dot.
     /// </summary>
     public List<StoredVersion> Versions { get; } = [];
 

@@ -202,7 +202,7 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
             return false;
         }
 
-        // What is added and removed in one round leaves nothing on any disk, and a field that is removed and written again no tombstone.
+        // What is added and removed in one entry leaves nothing on any disk, and a field that is removed and written again no tombstone.
         return item.Versions.Count == 0
             ? item.Adder is not { } adder || adder.BeganAt <= command.OverAt
             : (isNamed ? SuccessorsOf(item) : RemovalsOf(item)).Any(command.MayHaveWritten)

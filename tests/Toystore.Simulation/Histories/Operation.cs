@@ -43,15 +43,12 @@ internal abstract class Operation(int client, int node, Key key)
 
     /// <summary>When its timeout began at the latest, in the world's time; null while it may not have begun.</summary>
     public TimeSpan? TimedFrom =>
-        (HasHeldKey ? this : Behind) switch
+        Behind switch
         {
             null => SentAt,
             { IsPending: true } => null,
             var awaited => awaited.EndedAt,
         };
-
-    /// <summary>True if a request of its pipeline has become an atomic operation, whose timeout begins when it leaves a queue.</summary>
-    public bool HasHeldKey { get; set; }
 
     /// <summary>True if its pipeline has a global key. Its reply may then wait for that key's, since they are sent together.</summary>
     public bool IsBesideGlobalKey { get; set; }

@@ -228,7 +228,7 @@ internal static class BatchMutations
                 "A single write in a batch is not synced, whatever its client has asked for.",
                 new Edit(Singles, "== WriteDurability.Fsync ? _synced", "== WriteDurability.Fsync && !IsPlanted ? _synced")
             ),
-        }.Select(mutation => mutation with { From = (int)Shape.FirstBatched }),
+        }.Select(mutation => mutation with { From = (int)Shape.FirstUsual }),
         .. new Mutation[]
         {
             new(

@@ -55,6 +55,6 @@ internal static class HoldMutations
                 "A restarted owner takes all keys for free.",
                 new Edit(Table, "slot => hasOtherLeaders ||", "slot => IsPlanted ? false : hasOtherLeaders ||")
             ),
-        }.Select(static mutation => mutation with { From = (int)(Shape.FirstOrderedBySlot + Shape.FirstBatched) }),
+        }.Select(static mutation => mutation with { From = (int)(Shape.FirstOrderedBySlot + Shape.FirstUsual) }),
     ];
 }

@@ -5,7 +5,7 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes in the log and in writing behind it (docs/protocols/writing-behind.md). They are hunted in seeds with a log.</summary>
 internal static class LogMutations
 {
-    private const int Faults = (int)(Shape.FirstWithLog + Shape.FirstBatched);
+    private const int Faults = (int)(Shape.Period + Shape.FirstUsual);
     private const int Collections = Faults + (int)Shape.FirstCollecting;
     private const int Bank = Faults + (int)Shape.FirstBanking;
     private const int Order = Faults + (int)Shape.FirstOrderedWholly;

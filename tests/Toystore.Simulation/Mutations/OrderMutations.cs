@@ -17,7 +17,7 @@ internal static class OrderMutations
             )
         )
         {
-            From = (int)(Shape.FirstOrdered + Shape.FirstBatched),
+            From = (int)(Shape.FirstOrdered + Shape.FirstUsual),
         },
         new(
             "merging-writes-are-not-voted",
@@ -29,7 +29,7 @@ internal static class OrderMutations
             )
         )
         {
-            From = (int)(Shape.FirstOrderedBySlot + Shape.FirstBatched),
+            From = (int)(Shape.FirstOrderedBySlot + Shape.FirstUsual),
         },
         new(
             "mset-in-parts",
@@ -41,7 +41,7 @@ internal static class OrderMutations
             )
         )
         {
-            From = (int)(Shape.FirstOrderedWholly + Shape.FirstBatched),
+            From = (int)(Shape.FirstOrderedWholly + Shape.FirstUsual),
         },
         new(
             "mget-reads-once",
@@ -53,7 +53,7 @@ internal static class OrderMutations
             )
         )
         {
-            From = (int)(Shape.FirstOrderedWholly + Shape.FirstBatched),
+            From = (int)(Shape.FirstOrderedWholly + Shape.FirstUsual),
         },
         new(
             "fallback-with-majority",
@@ -70,7 +70,7 @@ internal static class OrderMutations
             )
         )
         {
-            From = (int)(Shape.FirstOrderedBySlot + Shape.FirstBatched),
+            From = (int)(Shape.FirstOrderedBySlot + Shape.FirstUsual),
         },
         new(
             "stale-read-after-timeout",
@@ -82,7 +82,7 @@ internal static class OrderMutations
             )
         )
         {
-            From = (int)(Shape.FirstStalling + Shape.FirstBatched),
+            From = (int)(Shape.FirstStalling + Shape.FirstUsual),
         },
         new(
             "delete-leaves-hidden-value",
@@ -94,7 +94,7 @@ internal static class OrderMutations
             )
         )
         {
-            From = (int)(Shape.FirstRacing + Shape.FirstBatched),
+            From = (int)(Shape.FirstRacing + Shape.FirstUsual),
         },
     ];
 }

@@ -5,7 +5,7 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes about packed collections, in the order of the rules of docs/protocols/packed.md.</summary>
 internal static class PackingMutations
 {
-    private const int First = (int)(Shape.FirstPacking + Shape.FirstBatched);
+    private const int First = (int)(Shape.FirstPacking + Shape.FirstUsual);
 
     private const string Container = "src/Toystore.Core/Versions/Container.cs";
     private const string Write = "src/Toystore.Core/Versions/PackedWrite.cs";

@@ -7,8 +7,8 @@ internal static class PipelineMutations
 {
     private const string Runs = "src/Toystore.Node/Routing/ConnectionRuns.cs";
     private const string OtherTrack = "|| MeetsOtherTrack(request, track)";
-    private const int BySlot = (int)(Shape.FirstOrderedBySlot + Shape.FirstBatched);
-    private const int Wholly = (int)(Shape.FirstOrderedWholly + Shape.FirstBatched);
+    private const int BySlot = (int)(Shape.FirstOrderedBySlot + Shape.FirstUsual);
+    private const int Wholly = (int)(Shape.FirstOrderedWholly + Shape.FirstUsual);
 
     public static IReadOnlyList<Mutation> All { get; } =
     [

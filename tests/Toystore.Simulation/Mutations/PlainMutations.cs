@@ -62,6 +62,6 @@ internal static class PlainMutations
                     "Order = IsPlanted ? WriteOrder.Preferred : WriteOrder.Expected"
                 )
             ),
-        }.Select(static mutation => mutation with { From = (int)(Shape.FirstOrderedWholly + Shape.FirstBatched) }),
+        }.Select(static mutation => mutation with { From = (int)(Shape.FirstOrderedWholly + Shape.FirstUsual) }),
     ];
 }

@@ -141,13 +141,7 @@ internal sealed class Flow(SimulatedNetwork network, Wire wire, Wire back, int n
             }
         }
 
-        if (
-            wire.Happens(wire.Reordering)
-            || (
-                frame.Type is FrameType.Store or FrameType.StorePlain or FrameType.StoreTogether or FrameType.AskVotes
-                && wire.Happens(wire.LateStores)
-            )
-        )
+        if (wire.Happens(wire.Reordering) || (frame.Type is FrameType.Store or FrameType.StoreTogether && wire.Happens(wire.LateStores)))
         {
             network.Trace.Note(wire.Name, $"#{number} overtaken {frame}");
             Straggle(bytes, frame);

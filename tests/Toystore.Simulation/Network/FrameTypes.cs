@@ -36,16 +36,7 @@ internal static class FrameTypes
     /// taken although the first was refused.
     /// </summary>
     public static bool IsIdempotent(this FrameType type) =>
-        type
-            is not (
-                FrameType.CoordinateWrite
-                or FrameType.RunJobs
-                or FrameType.Store
-                or FrameType.StorePlain
-                or FrameType.StoreTogether
-                or FrameType.AskVotes
-                or FrameType.ToLeader
-            )
+        type is not (FrameType.CoordinateWrite or FrameType.Store or FrameType.StoreTogether or FrameType.ToLeader)
         && !type.IsOfConnection();
 
     /// <summary>True if a frame has many requests that are writes, so that it must not arrive twice, whatever its type says.</summary>

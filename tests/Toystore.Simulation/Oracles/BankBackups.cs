@@ -8,11 +8,11 @@ using Toystore.Simulation.Workloads;
 namespace Toystore.Simulation.Oracles;
 
 /// <summary>
-/// A backup has each slot of the bank at one moment, unless it names the slot as in doubt. With a log, that is one moment for all. An
-/// account has exactly the transfers whose tickets it has counted, and all that were answered before the backup began. No coin is doubled
-/// among the slots of one moment, or lost if those are all.
+/// A backup has all accounts of the bank at one moment, but for those in slots that it names as in doubt. An account has exactly the
+/// transfers whose tickets it has counted, and all that were answered before the backup began. No coin is doubled, or lost if no account is
+/// in doubt.
 /// </summary>
-internal sealed class BankBackups(BankBalances bank, bool isOneMoment)
+internal sealed class BankBackups(BankBalances bank)
 {
     /// <summary>True for a key of the bank.</summary>
     public bool Has(Key key) => bank.Plan is not null && key.Span.StartsWith(Encoding.ASCII.GetBytes(BankPlan.Prefix));
@@ -22,13 +22,10 @@ internal sealed class BankBackups(BankBalances bank, bool isOneMoment)
 
     /// <summary>Returns a sentence for each thing that is wrong with a backup.</summary>
     public IEnumerable<string> ProblemsOf(BackupBegin begin, BackupContent backup) =>
-        bank.Plan is { } plan
-            ? Enumerable
-                .Range(0, plan.Accounts)
-                .Where(account => !backup.Doubts.ContainsKey(Slot.Of(plan.LedgerOf(account)).Index))
-                .GroupBy(account => isOneMoment ? 0 : Slot.Of(plan.LedgerOf(account)).Index)
-                .SelectMany(slot => ProblemsOf(plan, [.. slot], begin, backup))
-            : [];
+        bank.Plan is { } plan ? ProblemsOf(plan, UndoubtedAccounts(plan, backup), begin, backup) : [];
+
+    private static int[] UndoubtedAccounts(BankPlan plan, BackupContent backup) =>
+        [.. Enumerable.Range(0, plan.Accounts).Where(account => !backup.Doubts.ContainsKey(Slot.Of(plan.LedgerOf(account)).Index))];
 
     private static string TextOf(ReadOnlyMemory<byte> bytes) => Encoding.ASCII.GetString(bytes.Span);
 

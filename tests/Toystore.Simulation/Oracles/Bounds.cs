@@ -14,7 +14,7 @@ internal sealed class Bounds(IClusterUnderTest cluster, DotLedger ledger) : IOra
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     // Checks the sibling limit where a dot is minted. Merges are exempt. That includes a dot that was elsewhere first, and a conditional
-    // write after its vote.
+    // write from the log.
     public void FirstStored(StoredDot stored, WriteOp? write)
     {
         if (

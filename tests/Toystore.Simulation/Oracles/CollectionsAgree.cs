@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using Toystore.Core;
 using Toystore.Node.Collections;
-using Toystore.Simulation.Ballots;
 using Toystore.Simulation.Histories;
 using Toystore.Simulation.Workloads;
 using Toystore.Simulation.Worlds;
@@ -50,12 +49,6 @@ internal sealed class CollectionsAgree(IClusterUnderTest cluster, History histor
             return $"a write of {written.Key} is still on its way to a disk.";
         }
 
-        // Or it may be only a vote so far, and take effect when the idle slot is recovered.
-        if (commands.Collections.FirstOrDefault(collection => HasOpenVote(collection.Key)) is { } voted)
-        {
-            return $"an owner of {voted.Key} still has an open vote.";
-        }
-
         foreach (var record in commands.Records)
         {
             var copies = history.Ledger.OwnersOf(record).Select(owner => history.Ledger.Visible(owner, record)).ToList();
@@ -73,8 +66,6 @@ internal sealed class CollectionsAgree(IClusterUnderTest cluster, History histor
 
         return null;
     }
-
-    private bool HasOpenVote(Key key) => history.Ledger.OwnersOf(key).Any(owner => BallotEngine.HasOpenVote(cluster, owner, key));
 
     // Returns a failure that may pass. Answers that differ are reported at once.
     private async Task<string?> ProblemAsync(CollectionClient reader, SharedCollection collection)

@@ -22,7 +22,7 @@ internal sealed class DurableWhenTold(IClusterUnderTest cluster, History history
             return;
         }
 
-        if (cluster.WritesBehind && !write.IsQuorumRequest && done.StandIns == 0)
+        if (!write.IsQuorumRequest && done.StandIns == 0)
         {
             return;
         }

@@ -8,7 +8,7 @@ namespace Toystore.Simulation.Oracles;
 
 /// <summary>
 /// A disk that an old release would open holds nothing that it could misread: a node marks its disk with the newest level before it keeps
-/// the topology of that level, stores a key, a hint or a vote, or answers a client. And the level does not rise while a member has never
+/// the topology of that level, stores a key or a hint, or answers a client. And the level does not rise while a member has never
 /// run, unless an order has left that member out and has not been cancelled since.
 /// </summary>
 internal sealed class Levels(IClusterUnderTest cluster) : IOracle

@@ -32,7 +32,7 @@ internal sealed class OracleSet
         var items = new ItemExpectations(cluster, History, History.Commands);
         Carts = new CartsKeepItems(cluster);
         Bank = new BankBalances(cluster);
-        Backups = new Backups(cluster, History, items, new BankBackups(Bank, isOneMoment: cluster.WriteBehindMax > TimeSpan.Zero));
+        Backups = new Backups(cluster, History, items, new BankBackups(Bank));
         Restores = new Restores(cluster, History);
         History.Oracles = _oracles = [
             new Allocation(cluster),
@@ -178,11 +178,7 @@ internal sealed class OracleSet
     /// <summary>The end of a run: everything works again, all nodes are up, and all clients have finished.</summary>
     public async Task EndAsync()
     {
-        if (_cluster.WritesBehind)
-        {
-            await _cluster.Loop.PassAsync(_cluster.WriteBehindMax); // until then, copies that agree need not be the final ones
-        }
-
+        await _cluster.Loop.PassAsync(_cluster.WriteBehindMax); // until then, copies that agree need not be the final ones
         foreach (var oracle in _oracles)
         {
             await oracle.RepairedAsync();

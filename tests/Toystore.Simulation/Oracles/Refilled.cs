@@ -52,7 +52,7 @@ internal sealed class Refilled : IOracle
         {
             if (
                 write is not { Attempts: 1, Dots.Count: 1 }
-                || (_cluster.WritesBehind && !write.IsQuorumRequest)
+                || !write.IsQuorumRequest
                 || !write.Facts.Exists(fact => fact.By == write && fact.Known < since && MustHave(node, write, fact))
             )
             {

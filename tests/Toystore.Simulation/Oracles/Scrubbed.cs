@@ -1,5 +1,4 @@
 using System.Globalization;
-using Toystore.Simulation.Ballots;
 using Toystore.Simulation.Histories;
 using Toystore.Simulation.Worlds;
 
@@ -40,15 +39,13 @@ internal sealed class Scrubbed(IClusterUnderTest cluster, History history) : IOr
         }
     }
 
-    // The history lists no receipts, and in runs that excuse no damage no keys or elements either. So this looks at the whole disks.
+    // In runs that excuse no damage, the history lists no keys or elements. So this looks at the whole disks.
     private string? RottenAnywhere()
     {
         var rotten =
             from node in Enumerable.Range(0, cluster.Nodes)
             from record in cluster.RecordsOf(node)
-            where
-                cluster.ExcusesNoDamage
-                || (BallotEngine.IsReceipt(record.Key.Key) && cluster.Ring.Voters.QuorumsOf(record.Key.Slot).Writes > 1)
+            where cluster.ExcusesNoDamage
             where !HeldRecord.Of(record.Key.Key, record.Bytes).IsReadable
             select string.Create(CultureInfo.InvariantCulture, $"The record of {record.Key.Key} at n{node + 1:x}");
         return rotten.FirstOrDefault();

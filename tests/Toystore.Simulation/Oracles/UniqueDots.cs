@@ -35,7 +35,6 @@ internal sealed class UniqueDots(IClusterUnderTest cluster, History history) : I
     {
         if (
             history.Commands.Has(stored.Key)
-            || Node.Jobs.Receipt.IsKey(stored.Key)
             || history.Counters.Find(stored.Key) is not null
             || stored.Key.ToString().Contains(Workloads.CartPlan.Prefix, StringComparison.Ordinal)
             || stored.Key.ToString().Contains(Workloads.BankPlan.Prefix, StringComparison.Ordinal)

@@ -3,17 +3,13 @@ namespace Toystore.Simulation.Programs;
 /// <summary>The seeds that each form of the script <c>check</c> asks for with <c>--check</c>.</summary>
 internal static class CheckedSeeds
 {
-    private static IEnumerable<NamedTheme> Themes => NamedTheme.All.Concat(NamedTheme.OnLog);
-
     /// <summary>The campaigns of a form, in the order in which they run.</summary>
     /// <exception cref="UsageException">There is no such form.</exception>
     public static IEnumerable<CampaignOptions> Of(string form) =>
         form switch
         {
-            "basic" => Themes
-                .Where(static theme => theme.Basic > 0)
-                .Select(static theme => Campaign(theme.First + theme.Rest, theme.Basic)),
-            "rest" => Themes.Select(static theme => Campaign(theme.First, theme.Rest) with { Twice = theme.Twice }),
+            "basic" => NamedTheme.All.Select(static theme => Campaign(theme.First + theme.Rest, theme.Basic)),
+            "rest" => NamedTheme.All.Select(static theme => Campaign(theme.First, theme.Rest) with { Twice = theme.Twice }),
             "quick" => [Campaign(1, 4), Campaign(11_000_000, 2), Campaign(15_000_000, 2)],
             _ => throw new UsageException($"--check takes basic, rest or quick; '{form}' is none of them."),
         };

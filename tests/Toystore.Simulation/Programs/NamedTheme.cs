@@ -20,59 +20,43 @@ internal sealed record NamedTheme(string Name, ulong First, ulong Rest, ulong Tw
     /// </summary>
     public static IReadOnlyList<NamedTheme> All { get; } =
     [
-        new("unbatched", 1, Rest: 16, Twice: 1, Basic: 2, "faults of all kinds, with every single write on the fallback path"),
-        new("faults", 500_001, Rest: 28, Twice: 2, Basic: 4, "faults of all kinds"),
-        // Its first 24 seeds are like those of "faults": the load begins at Shape.FirstWaiting.
-        new("load", 749_976, Rest: 36, Twice: 3, Basic: 4, "faults of all kinds, while deletes join batches and hints wait as under load"),
-        new("moves", 1_500_000, Rest: 4, Twice: 1, Basic: 2, "nodes that come and go"),
-        new("contested", 3_500_021, Rest: 4, Twice: 1, Basic: 2, "topology changes while acceptors are down, lost or cut off"),
-        new("upgrades", 5_500_000, Rest: 8, Twice: 1, Basic: 2, "old clusters that raise their level"),
-        new("replace", 7_500_000, Rest: 2, Twice: 1, Basic: 2, "writes that replace"),
-        new("lost-writes", 9_500_000, Rest: 2, Twice: 1, Basic: 2, "owners that have lost a write"),
-        new("batches", 11_500_000, Rest: 12, Twice: 2, Basic: 2, "plain requests that are sent together"),
-        new("replace-batches", 13_500_000, Rest: 10, Twice: 1, Basic: 2, "writes that replace, sent together"),
-        new("collections", 15_500_000, Rest: 12, Twice: 3, Basic: 2, "collections"),
-        new("packing", 16_500_040, Rest: 10, Twice: 1, Basic: 2, "collections that cross the packing limits"),
-        new("counters", 17_500_001, Rest: 10, Twice: 2, Basic: 2, "counters that merge"),
-        new("backups", 19_500_001, Rest: 6, Twice: 1, Basic: 2, "backups and restores"),
+        new("faults", 500_001, Rest: 24, Twice: 1, Basic: 2, "faults of all kinds"),
+        new("load", Shape.FirstWaiting, Rest: 8, Twice: 1, Basic: 1, "faults of all kinds, while deletes have no request id and hints wait as under load"),
+        new("moves", 1_500_000, Rest: 3, Twice: 1, Basic: 1, "nodes that come and go"),
+        new("contested", 3_500_021, Rest: 3, Twice: 1, Basic: 1, "topology changes while acceptors are down, lost or cut off"),
+        new("upgrades", 5_500_000, Rest: 5, Twice: 1, Basic: 1, "old clusters that raise their level"),
+        new("replace", 7_500_000, Rest: 2, Twice: 1, Basic: 1, "writes that replace"),
+        new("lost-writes", 9_500_000, Rest: 2, Twice: 1, Basic: 1, "owners that have lost a write"),
+        new("batches", 11_500_000, Rest: 6, Twice: 1, Basic: 1, "plain requests that are sent together"),
+        new("replace-batches", 13_500_000, Rest: 4, Twice: 1, Basic: 1, "writes that replace, sent together"),
+        new("collections", 15_500_000, Rest: 8, Twice: 1, Basic: 2, "collections"),
+        new("packing", 16_500_040, Rest: 6, Twice: 1, Basic: 1, "collections that cross the packing limits"),
+        new("counters", 17_500_001, Rest: 5, Twice: 1, Basic: 1, "counters that merge"),
+        new("backups", 19_500_001, Rest: 4, Twice: 1, Basic: 1, "backups and restores"),
         new("full-disks", 21_500_001, Rest: 8, Twice: 1, Basic: 2, "disks that fill up and empty again"),
-        new("partitions", 23_500_000, Rest: 10, Twice: 2, Basic: 2, "partitions: carts and stale reads"),
-        new("bank", 25_500_001, Rest: 12, Twice: 2, Basic: 2, "transfers by atomic operations in and across slots"),
-        new("damaged-bank", 26_500_004, Rest: 10, Twice: 1, Basic: 2, "the bank, with a disk that is rolled back, corrupted or lost"),
-        new("watches", 27_500_001, Rest: 9, Twice: 2, Basic: 2, "watchers that mirror all keys"),
-        new("linearizable", 29_500_000, Rest: 4, Twice: 1, Basic: 2, "linearizable histories of atomic operations"),
-        new("order-slot", 30_500_000, Rest: 6, Twice: 1, Basic: 2, "histories of all kinds of command, in order within each slot"),
-        new("order-all", 31_500_000, Rest: 9, Twice: 1, Basic: 2, "histories of all kinds of command, in order across slots"),
-        new("races", 32_500_000, Rest: 8, Twice: 1, Basic: 2, "single races between rounds and plain requests"),
-        new("clocks", 33_500_000, Rest: 8, Twice: 1, Basic: 2, "locks while one clock is wrong"),
-        new("staged-races", 34_500_000, Rest: 3, Twice: 1, Basic: 2, "races that are staged step by step"),
-        new("regions", 35_500_004, Rest: 8, Twice: 1, Basic: 2, "regions: plain global and local keys"),
-        new("region-order", 36_500_020, Rest: 8, Twice: 1, Basic: 1, "regions: one order"),
-        new("region-changes", 37_500_000, Rest: 6, Twice: 1, Basic: 1, "regions that change, or are lost"),
-        new("stalls", 38_500_000, Rest: 6, Twice: 1, Basic: 2, "slow nodes, and one cut link"),
-        new("logs", 39_500_000, Rest: 10, Twice: 1, Basic: 2, "logs that lose their ends"),
+        new("partitions", 23_500_000, Rest: 6, Twice: 1, Basic: 1, "partitions: carts and stale reads"),
+        new("bank", 25_500_001, Rest: 8, Twice: 1, Basic: 2, "transfers by atomic operations in and across slots"),
+        new("damaged-bank", 26_500_004, Rest: 8, Twice: 1, Basic: 1, "the bank, with a disk that is rolled back, corrupted or lost"),
+        new("watches", 27_500_001, Rest: 5, Twice: 1, Basic: 1, "watchers that mirror all keys"),
+        new("linearizable", 29_500_000, Rest: 2, Twice: 1, Basic: 1, "linearizable histories of atomic operations"),
+        new("order-slot", 30_500_000, Rest: 3, Twice: 1, Basic: 1, "histories of all kinds of command, in order within each slot"),
+        new("order-all", 31_500_000, Rest: 8, Twice: 1, Basic: 2, "histories of all kinds of command, in order across slots"),
+        new("races", 32_500_000, Rest: 3, Twice: 1, Basic: 1, "single races between atomic operations and plain requests"),
+        new("clocks", 33_500_000, Rest: 4, Twice: 1, Basic: 1, "locks while one clock is wrong"),
+        new("late-elements", 34_500_000, Rest: 1, Twice: 1, Basic: 1, "elements that reach their owners late"),
+        new("regions", 35_500_004, Rest: 5, Twice: 1, Basic: 1, "regions: plain global and local keys"),
+        new("region-order", 36_500_020, Rest: 5, Twice: 1, Basic: 1, "regions: one order"),
+        new("region-changes", 37_500_000, Rest: 3, Twice: 1, Basic: 1, "regions that change, or are lost"),
+        new("stalls", 38_500_000, Rest: 4, Twice: 1, Basic: 1, "slow nodes, and one cut link"),
+        new("logs", 39_500_000, Rest: 6, Twice: 1, Basic: 1, "logs that lose their ends"),
     ];
 
     /// <summary>The number of seeds up to the end of the half million. Later seeds run other paths or workloads.</summary>
-    public ulong Count => Shape.FirstBatched - First % Shape.FirstBatched;
-
-    /// <summary>The themes that also run on a log, each with <c>log-</c> before its name.</summary>
-    public static IReadOnlyList<NamedTheme> OnLog { get; } =
-    [
-        .. All.Where(static theme => theme.Name != "unbatched")
-            .Select(static theme => new NamedTheme(
-                $"log-{theme.Name}",
-                Shape.FirstWithLog + theme.First,
-                Rest: theme.Name is "collections" or "packing" ? 5u : 2, // many of their seeds run with a tiny cache or other limits
-                Twice: theme.Name is "faults" or "bank" or "order-all" ? 1u : 0,
-                Basic: theme.Name is "faults" or "collections" or "bank" or "order-all" ? 1u : 0,
-                theme.Summary
-            )),
-    ];
+    public ulong Count => Shape.FirstUsual - First % Shape.FirstUsual;
 
     /// <summary>Finds a theme, or throws a <see cref="UsageException"/> that lists the names.</summary>
     public static NamedTheme Of(string name) =>
-        All.Concat(OnLog).FirstOrDefault(theme => theme.Name == name)
+        All.FirstOrDefault(theme => theme.Name == name)
         ?? throw new UsageException(
             $"There is no theme '{name}'. The themes are {string.Join(", ", All.Select(static theme => theme.Name))}. --themes describes them."
         );

@@ -4,7 +4,6 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Runtime;
 using Toystore.Server.Resp;
-using Toystore.Simulation.Ballots;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Network;
 using Toystore.Simulation.Scheduling;
@@ -45,9 +44,6 @@ internal sealed class RedisConnection : IDisposable
 
     /// <summary>The bytes as the node reads and writes them.</summary>
     public IDuplexPipe NodeSide { get; }
-
-    /// <summary>The node's plain requests that go on as atomic operations.</summary>
-    public required HeldRequests HeldRequests { get; init; }
 
     /// <summary>True once the node has closed the connection, or its process has ended.</summary>
     public bool IsBroken { get; private set; }

@@ -7,7 +7,6 @@ using Toystore.Node;
 using Toystore.Node.Runtime;
 using Toystore.Server.Access;
 using Toystore.Server.Resp;
-using Toystore.Simulation.Ballots;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Scheduling;
 using Toystore.Simulation.Worlds;
@@ -25,7 +24,6 @@ internal sealed class RedisEndpoint
     private readonly Chance _chance;
     private readonly NodeCounters _counters;
     private readonly ClientCalls _calls;
-    private readonly HeldRequests _store;
     private readonly SynchronizationContext _context;
     private readonly Lazy<ConnectionHandler> _door; // created in the process, since it starts work there
     private readonly Stack<RedisConnection> _idle = new();
@@ -39,14 +37,13 @@ internal sealed class RedisEndpoint
         _calls = calls;
         _context = chance.Hits(0.75) ? new SimulatedSocketLoop(life) : life; // only Linux has socket loops
         var node = new ToystoreNode(world.Options, running, seams);
-        _store = new HeldRequests(node);
         var options = RespDoorOptions.Of(world.Options) with
         {
             Self = life.Name,
             Mode = RedisMode.Standalone,
             Access = new EndpointAccess([], node: null, node.Clock) { TrustsAll = true },
         };
-        _door = new(() => new RespDoor(_store, node, options, node.Clock, new Logger<RespDoor>(new NodeLogs(seams.Log)), node));
+        _door = new(() => new RespDoor(node, node, options, node.Clock, new Logger<RespDoor>(new NodeLogs(seams.Log)), node));
     }
 
     /// <summary>Returns a connection that the node has answered on; null if the process ends first.</summary>
@@ -60,7 +57,7 @@ internal sealed class RedisEndpoint
             }
         }
 
-        var connection = new RedisConnection(_life.Loop, _chance, _counters, _calls, _idle.Push) { HeldRequests = _store };
+        var connection = new RedisConnection(_life.Loop, _chance, _counters, _calls, _idle.Push);
         _ = ServeAsync(connection);
         return await connection.AskAsync(Words.Of("ping")) is null ? null : connection;
     }

@@ -21,9 +21,7 @@ internal sealed class BackupConnection(World world, IReadOnlySet<int> used, Chan
     {
         if (order.Snapshots.Length == 0)
         {
-            return world.Shape.Log is null
-                ? new SnapshotAnswer([], [])
-                : await AskAsync(node => node.SnapshotAsync(order, cancellationToken));
+            return await AskAsync(node => node.SnapshotAsync(order, cancellationToken));
         }
 
         var asked = order with { Snapshots = Array.FindAll(order.Snapshots, each => used.Contains(each.Slot)) };

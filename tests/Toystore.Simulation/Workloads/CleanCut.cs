@@ -72,7 +72,7 @@ internal sealed class CleanCut(World world, FaultDriver faults, int side)
             }
 
             if (
-                OwnersAmong(nodes, AbsentOf(index)) < (HasLog(nodes) ? 1 : world.Shape.R)
+                OwnersAmong(nodes, AbsentOf(index)) < (CanCommit(nodes) ? 1 : world.Shape.R)
                 && await RunAsync(node, Words.Of("scard", AbsentOf(index)), Reply.Zero) is null
             )
             {
@@ -90,7 +90,7 @@ internal sealed class CleanCut(World world, FaultDriver faults, int side)
         }
     }
 
-    private bool HasLog(List<int> nodes) =>
+    private bool CanCommit(List<int> nodes) =>
         world.EngineOf(nodes[0])?.Snapshot.Electorate is { } electorate
         && nodes.Count(node => electorate.Voters.Members.Contains(world.Nodes[node].Id)) >= electorate.CommitQuorum;
 

@@ -233,6 +233,6 @@ internal sealed class CollectionClient(int client, IClusterUnderTest cluster, Co
             connection.MayHaveReadStale
             && command.Kind == CommandKind.Read
             && reply is Reply.Array(var shown)
-            && StaleReads.MayAnswer(cluster, isFound: shown.Count > 0)
+            && StaleReads.MayAnswer(cluster)
         );
 }

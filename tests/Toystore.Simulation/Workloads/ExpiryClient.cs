@@ -2,7 +2,6 @@ using System.Text;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Watching;
-using Toystore.Simulation.Ballots;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Worlds;
 
@@ -109,7 +108,6 @@ internal sealed class ExpiryClient(World world)
             return;
         }
 
-        var recoveries = BallotEngine.CountRecoveries(world);
         while (world.Nodes.Exists(each => each.Clock.GetUtcNow() <= end))
         {
             await world.Loop.PassAsync(Step / 10);
@@ -124,9 +122,7 @@ internal sealed class ExpiryClient(World world)
 
         await world.Loop.PassAsync(Calm);
         Expect(hasKey, key);
-
-        // Even without a fault, a short timeout may interrupt the round that removes the field. Its events are not recovered with it.
-        Expect(hasField && BallotEngine.CountRecoveries(world) == recoveries, hash);
+        Expect(hasField, hash);
 
         void Expect(bool isWritten, Key expired)
         {

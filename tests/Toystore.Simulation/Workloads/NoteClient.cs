@@ -1,7 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Simulation.Ballots;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Worlds;
 
@@ -49,12 +48,7 @@ internal sealed class NoteClient(World world, BankPlan plan, string name, Chance
             Words.Of("getdel", note),
         ]);
         world.Trace.Note(name, $"asks {world.Nodes[node].Id} for {read.Text(0)} of {note}");
-
-        // A recovery seldom shares the round of a read by itself. The first job leaves at once, and the others wait for it together.
-        var recovering = BallotEngine.RecoverAsync(world, node, note, times: chance.Next(3));
-        var reply = await connection.AskAsync(read);
-        await recovering;
-        if (reply is Reply.Null)
+        if (await connection.AskAsync(read) is Reply.Null)
         {
             world.Violations.Add(
                 FailureKind.Outcome,

@@ -28,7 +28,7 @@ internal sealed class OrderClients(World world, OrderPlan plan)
     {
         if (plan.HasRaces)
         {
-            return plan.Staged is { } race ? StageAsync(race) : RaceAsync(until);
+            return plan.HasLateElements ? StageAsync() : RaceAsync(until);
         }
 
         var clients = Enumerable
@@ -93,25 +93,10 @@ internal sealed class OrderClients(World world, OrderPlan plan)
         await Task.WhenAll(races);
     }
 
-    private async Task StageAsync(StagedRace race)
+    private async Task StageAsync()
     {
         await world.Loop.PassAsync(world.Shape.Duration + plan.Beat); // the other clients expect a healthy cluster
-        var batches = new BatchRaces(world, BeginWith, SendAsync);
-        var racing = race switch
-        {
-            StagedRace.LostReply => batches.LoseRepliesAsync(),
-            StagedRace.SkippedJob => batches.SkipJobsAsync(),
-            StagedRace.LateElements => LateElements.RunAsync(world),
-            _ => throw new ArgumentOutOfRangeException(nameof(race)),
-        };
-        await racing;
-
-        Episode BeginWith(string[] tags)
-        {
-            var name = $"{OrderPlan.Prefix}{_episodes.Count}";
-            _episodes.Add(new Episode(plan.Mix with { Tags = tags }, name, world.For(name)));
-            return _episodes[^1];
-        }
+        await LateElements.RunAsync(world);
     }
 
     private async Task RunAsync(string name, Chance chance, Func<bool> isOver)
@@ -129,7 +114,7 @@ internal sealed class OrderClients(World world, OrderPlan plan)
         }
     }
 
-    // After a fault, all clients soon wait for the same leader. Visitors still arrive, and must not get past its unfinished round.
+    // After a fault, all clients soon wait for the same leader. Visitors still arrive, and must not get past its unfinished operations.
     private async Task VisitAsync(Func<bool> isOver)
     {
         var chance = world.For("order visitors");

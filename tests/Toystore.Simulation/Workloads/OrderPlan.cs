@@ -3,19 +3,6 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Workloads;
 
-/// <summary>The races that make their own faults, because random ones rarely meet them.</summary>
-internal enum StagedRace
-{
-    /// <summary>See <see cref="BatchRaces.LoseRepliesAsync"/>.</summary>
-    LostReply,
-
-    /// <summary>See <see cref="BatchRaces.SkipJobsAsync"/>.</summary>
-    SkippedJob,
-
-    /// <summary>See <see cref="Workloads.LateElements"/>.</summary>
-    LateElements,
-}
-
 /// <summary>The work of the clients whose histories must be linearizable.</summary>
 /// <param name="Mix">Their requests.</param>
 /// <param name="Clients">Their number.</param>
@@ -28,8 +15,8 @@ internal sealed record OrderPlan(RequestMix Mix, int Clients, TimeSpan Beat)
     /// <summary>True if each beat has a <see cref="Race"/>, with clients and requests of its own.</summary>
     public bool HasRaces { get; init; }
 
-    /// <summary>The race that takes the place of the random ones; null for none.</summary>
-    public StagedRace? Staged { get; init; }
+    /// <summary>True if <see cref="LateElements"/> takes the place of the random races.</summary>
+    public bool HasLateElements { get; init; }
 
     /// <summary>The time within which every request must succeed, unless it is a plain write; null if requests may fail.</summary>
     public TimeSpan? WaitMax { get; init; }
@@ -40,7 +27,7 @@ internal sealed record OrderPlan(RequestMix Mix, int Clients, TimeSpan Beat)
     public bool MayAsk(SimulatedNode node) => node.ServesRedis && node.Index != Avoided;
 
     public override string ToString() =>
-        Staged is { } race ? $"the staged race {race}"
+        HasLateElements ? "late elements"
         : HasRaces ? $"races in order {Mix.Scope}"
         : $"{Clients} clients with {Mix}";
 }

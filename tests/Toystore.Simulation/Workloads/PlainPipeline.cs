@@ -17,7 +17,6 @@ internal sealed class PlainPipeline(IClusterUnderTest cluster, History history, 
     public async Task RunAsync()
     {
         NoteWaits();
-        connection.HeldRequests.Held += NoteHeld;
         foreach (var (request, answering) in requests.Zip(connection.Send(requests.ConvertAll(WordsOf))))
         {
             var reply = await answering;
@@ -30,8 +29,6 @@ internal sealed class PlainPipeline(IClusterUnderTest cluster, History history, 
                 history.End(read, OutcomeOf(read, reply));
             }
         }
-
-        connection.HeldRequests.Held -= NoteHeld;
     }
 
     private static Words WordsOf(Operation request) =>
@@ -44,24 +41,16 @@ internal sealed class PlainPipeline(IClusterUnderTest cluster, History history, 
 
     private static bool IsRefusal(Reply.Error error) => error.Text.Split(' ')[0] is "CLUSTERDOWN" or "TRYAGAIN" or "OOM" or "READONLY";
 
-    // A second write of a key waits for all earlier requests, and the later ones begin with it. An overloaded node may make any one wait.
+    // A client has operations in one batch at a time, so any request may wait for the one before it.
     private void NoteWaits()
     {
         foreach (var (earlier, request) in requests.Zip(requests.Skip(1)))
         {
-            request.Behind = request.Key == earlier.Key || cluster.MayPausePipelines ? earlier : earlier.Behind;
+            request.Behind = earlier;
         }
 
         var hasGlobalKey = requests.Exists(request => !history.Groups.Of(request.Key, request.Node).IsLocal);
         requests.ForEach(request => request.IsBesideGlobalKey = hasGlobalKey);
-    }
-
-    private void NoteHeld(Key key)
-    {
-        if (requests.Exists(request => request.IsPending && request.Key == key))
-        {
-            requests.ForEach(static request => request.HasHeldKey = true);
-        }
     }
 
     private WriteOutcome? OutcomeOf(WriteOp write, Reply? reply) =>
@@ -113,11 +102,10 @@ internal sealed class PlainPipeline(IClusterUnderTest cluster, History history, 
         var quorums = history.Groups.QuorumsOf(read.Key, group);
         var mayBeSloppy = connection.MayHaveFallenBack || group != Group.Voters || !quorums.Overlap;
         var hasStandIns = history.IsElastic || cluster.Nodes > quorums.Copies;
-        var isFound = outcome is ReadOutcome.Found;
         return outcome with
         {
             StandIns = mayBeSloppy && hasStandIns ? Math.Min(read.Needed, history.Ledger.KeepersSince(read.Key, read.Begin)) : 0,
-            MayBeStale = isStale || (connection.MayHaveReadStale && StaleReads.MayAnswer(cluster, isFound, group)),
+            MayBeStale = isStale || (connection.MayHaveReadStale && StaleReads.MayAnswer(cluster)),
         };
     }
 }

@@ -7,7 +7,7 @@ namespace Toystore.Simulation.Workloads;
 
 /// <summary>
 /// One race for new keys. A few contenders send a pipeline each, just as the faults begin, and followers then use only <c>GET</c> and
-/// <c>SET</c>. Steady load would hide most mistakes: it keeps the keys held, recovers each proposal at once, and overwrites wrong values.
+/// <c>SET</c>. Steady load would hide most mistakes: it keeps the keys in memory, and overwrites wrong values.
 /// </summary>
 /// <param name="world">The world.</param>
 /// <param name="episode">The history of this race.</param>
@@ -15,7 +15,7 @@ namespace Toystore.Simulation.Workloads;
 /// <param name="sendAsync">Sends a pipeline to a node, and records the answers.</param>
 internal sealed class Race(World world, Episode episode, Chance chance, Func<int, List<Call>, Task> sendAsync)
 {
-    /// <summary>The time before the contenders start, in which the slots get their leaders.</summary>
+    /// <summary>The time before the contenders start, in which a first operation loads the keys.</summary>
     public static readonly TimeSpan WarmUp = TimeSpan.FromMilliseconds(200);
 
     private const int Followers = 6;
@@ -38,13 +38,13 @@ internal sealed class Race(World world, Episode episode, Chance chance, Func<int
 
     public async Task RunAsync()
     {
-        var jobs = chance.Pick([Singles, Transactions, Pipelines, episode.Mix.Scope == OrderScope.All ? AcrossSlots : Singles]);
-        var isForOneKey = jobs == Singles;
+        var operations = chance.Pick([Singles, Transactions, Pipelines, episode.Mix.Scope == OrderScope.All ? AcrossSlots : Singles]);
+        var isForOneKey = operations == Singles;
         List<Task> clients = [];
-        Add(TimeSpan.Zero, chance.Pick(jobs));
+        Add(TimeSpan.Zero, chance.Pick(operations));
         for (var left = chance.Next(1, 3); left > 0; left--)
         {
-            Add(WarmUp + chance.Between(TimeSpan.Zero, 8 * Step), chance.Pick(jobs));
+            Add(WarmUp + chance.Between(TimeSpan.Zero, 8 * Step), chance.Pick(operations));
         }
 
         if (chance.Hits(0.6))

@@ -8,10 +8,10 @@ using Toystore.Simulation.Worlds;
 namespace Toystore.Simulation.Workloads;
 
 /// <summary>
-/// One node of a healthy cluster cannot do its work: the hub, or the leader of the bank's first account. Its disk fills, then turns
-/// read-only, and then it loses its links to two owners of that account. Next its disk is full while those two lose their link, and then
-/// its syncs hang or crawl. Finally it has both a read-only disk and one cut link. Every atomic operation has to succeed at every node,
-/// both during each trouble and after it. A slow disk may hold one up for two seconds.
+/// One node of a healthy cluster cannot do its work: the log's first leader, or an owner of the bank's first account. Its disk
+/// fills, then turns read-only, and then it loses its links to two owners of that account. Next its disk is full while those two lose their
+/// link, and then its syncs hang or crawl. Finally it has both a read-only disk and one cut link. Every atomic operation has to succeed at
+/// every node, both during each trouble and after it. A slow disk may hold one up for two seconds.
 /// </summary>
 internal sealed class TroubledLeader(World world, BankPlan plan)
 {

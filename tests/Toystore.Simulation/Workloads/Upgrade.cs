@@ -21,8 +21,7 @@ internal sealed class Upgrade(World world, UpgradePlan plan, Chance chance)
     // A founder that was killed early has yet to be refilled. It cannot open a log in the place of a member that is away, so the
     // raise is refused. A cluster that has been raised has no such excuse.
     private bool NeedsAll =>
-        world.Shape.Log is not null
-        && Present.TrueForAll(static node => node.Engine?.Snapshot.AwaitsRaise == true)
+        Present.TrueForAll(static node => node.Engine?.Snapshot.AwaitsRaise == true)
         && Present.Exists(static node => node.Engine!.Known.LacksAny);
 
     /// <summary>Starts the nodes, and ends when they have founded the cluster.</summary>

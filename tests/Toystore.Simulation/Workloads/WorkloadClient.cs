@@ -9,6 +9,8 @@ namespace Toystore.Simulation.Workloads;
 /// <summary>A client that sends one request after another, remembers its contexts, and retries writes with an unknown outcome.</summary>
 internal sealed class WorkloadClient(int number, Workload workload, IClusterUnderTest cluster, Chance chance)
 {
+    private const int RedisTimeouts = 5; // GET and SET are operations like all other commands, and have their time
+
     private const int BurstMax = 10;
     private const int TogetherMax = 8;
     private const int AttemptsMax = 3;
@@ -337,9 +339,6 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
                 ? chance.Next(1, copies + 1)
                 : chance.Pick([1, copies])
             : null;
-
-    // On the log, GET and SET are operations like all other commands, and have their time.
-    private int RedisTimeouts => cluster.WritesBehind ? 5 : 2;
 
     private TimeSpan PickTimeout() =>
         chance.Hits(Plan.Hasty) ? chance.Between(TimeSpan.FromMilliseconds(1), Plan.WaitTimeout / 4) : Plan.WaitTimeout;

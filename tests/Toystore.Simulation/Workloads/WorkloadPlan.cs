@@ -117,8 +117,8 @@ internal sealed record WorkloadPlan
         };
     }
 
-    /// <summary>Returns the plan with few request ids and strict quorums, which keep a write out of a batch.</summary>
-    public WorkloadPlan MostlyBatched() => this with { RequestIds = RequestIds / 8, Strict = Strict / 8 };
+    /// <summary>Returns the plan with few request ids and strict quorums, as most applications have.</summary>
+    public WorkloadPlan MostlyPlain() => this with { RequestIds = RequestIds / 8, Strict = Strict / 8 };
 
     private static double Sometimes(Chance chance, double seeds, double most) => chance.Hits(seeds) ? most * chance.NextDouble() : 0;
 }

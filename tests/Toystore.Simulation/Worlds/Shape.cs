@@ -105,14 +105,14 @@ internal sealed record Shape
     /// <summary>From this seed on commands must be whole, and pipelines in order, across slots too.</summary>
     public const ulong FirstOrderedWholly = 31_000_000;
 
-    /// <summary>From this seed on faults hit single races between rounds and plain requests.</summary>
+    /// <summary>From this seed on faults hit single races between atomic operations and plain requests.</summary>
     public const ulong FirstRacing = 32_000_000;
 
     /// <summary>From this seed on one node's clock jumps far beyond the allowed skew.</summary>
     public const ulong FirstWithWrongClock = 33_000_000;
 
-    /// <summary>From this seed on races are staged step by step.</summary>
-    public const ulong FirstStaged = 34_000_000;
+    /// <summary>From this seed on the elements of a set reach its owners late, and out of order.</summary>
+    public const ulong FirstLateElements = 34_000_000;
 
     /// <summary>From this seed on the cluster spans regions, and clients use plain global and local keys.</summary>
     public const ulong FirstInRegions = 35_000_000;
@@ -129,34 +129,33 @@ internal sealed record Shape
     /// <summary>From this seed on the logs of one disk lose their ends, while another owner of each write stays up.</summary>
     public const ulong FirstCuttingLogs = 39_000_000;
 
-    /// <summary>From this seed on the cluster has a log. Otherwise each seed has the shape of the one that is so much lower.</summary>
-    public const ulong FirstWithLog = 100_000_000;
+    /// <summary>Seeds that differ by a multiple of this have the same shape, but for their intervals, and other faults.</summary>
+    public const ulong Period = 100_000_000;
 
-    /// <summary>The intervals at which the log writes behind; null if the cluster has ballots.</summary>
-    public BehindIntervals? Log { get; private init; }
+    /// <summary>The intervals at which the log writes behind.</summary>
+    public BehindIntervals Intervals { get; private init; } = BehindIntervals.Default;
 
-    /// <summary>The first seed of each million in which single writes try a batch; below it they all take the fallback.</summary>
-    public const ulong FirstBatched = 500_000;
+    /// <summary>The first seed of each million in which nodes pack and cache collections, and clients seldom set options.</summary>
+    public const ulong FirstUsual = 500_000;
 
-    /// <summary>True if single writes try a batch first, as they do outside of tests.</summary>
-    public bool BatchesSingleWrites { get; init; }
+    /// <summary>True if the nodes cache the collections of workloads that do not choose a cache.</summary>
+    public bool CachesCollections { get; init; }
 
-    /// <summary>The first seed of each million in which missed writes wait before they become hints, and deletes join batches.</summary>
+    /// <summary>The first seed of each million in which missed writes wait before they become hints, and deletes have no request id.</summary>
     public const ulong FirstWaiting = 750_000;
 
     /// <inheritdoc cref="NodeSeams.PromptHintsMax"/>
     public int PromptHintsMax { get; init; } = NodeSeams.DefaultPromptHintsMax;
 
-    /// <summary>A node's memory for collections, in bytes. With 0, each round loads its collections again.</summary>
-    public long CollectionCacheBytes => Collections?.CacheBytes ?? (BatchesSingleWrites ? CollectionPlan.AmpleCacheBytes : 0);
+    /// <summary>A node's memory for collections, in bytes. With 0, each operation loads its collections again.</summary>
+    public long CollectionCacheBytes => Collections?.CacheBytes ?? (CachesCollections ? CollectionPlan.AmpleCacheBytes : 0);
 
     /// <summary>The limits up to which nodes pack elements into the record of their key.</summary>
     public PackingLimits Packing { get; init; } = PackingLimits.Default;
 
     /// <summary>True if no switch forces the nodes onto a path that they seldom take for users.</summary>
     public bool RunsAsShipped =>
-        BatchesSingleWrites
-        && PromptHintsMax == NodeSeams.DefaultPromptHintsMax
+        PromptHintsMax == NodeSeams.DefaultPromptHintsMax
         && CollectionCacheBytes == CollectionPlan.AmpleCacheBytes
         && Packing == PackingLimits.Default;
 
@@ -322,13 +321,29 @@ internal sealed record Shape
     public int Copies => Math.Min(N, Members);
 
     /// <summary>What a seed chooses.</summary>
-    public static Shape Draw(ulong seed)
-    {
-        if (seed >= FirstWithLog)
-        {
-            return Draw(seed - FirstWithLog).WithLog(Chance.For(seed, "intervals"));
-        }
+    public static Shape Draw(ulong seed) => DrawThemed(seed % Period).Fitted(Chance.For(seed, "intervals"));
 
+    /// <summary>Returns the shape with the nodes of some regions, and with the quorums that regions require.</summary>
+    public Shape In(RegionPlan regions) =>
+        this with
+        {
+            Regions = regions,
+            Members = regions.Founders,
+            Joiners = regions.Joiners.Count,
+            N = 3,
+            R = 2,
+            W = 2,
+        };
+
+    /// <summary>Describes the shape in one line.</summary>
+    public override string ToString() =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{Members} nodes{(Zones > 1 ? $" in {Zones} zones" : "")}{(IsElastic ? $" and {Joiners} more ({string.Join(" ", Reshaping.Select(each => each.Kind))} every {ReshapePause.TotalSeconds:0.0} s)" : "")}, N={N} R={R} W={W}, a log that is {Intervals.OfKeys.TotalMilliseconds:0} ms ahead, {Settings.WithoutMajority} without a majority, {Work.Clients} clients on {Work.Keys}+{Work.LastWriteKeys} keys{(Replaces ? " (replaced)" : "")} for {Duration.TotalSeconds:0.0} s, timeout {Work.WaitTimeout.TotalMilliseconds:0} ms, wire {WireDelay.TotalMilliseconds:0.00} ms, sync {SyncDelay.TotalMilliseconds:0.00} ms, {Durability.ToString().ToLowerInvariant()}, skew {SkewMax.TotalSeconds:0.0} s, drift {DriftMax:0.000}, {(Shuffles ? "any order" : "in order")}{(LosesDisk ? ", loses a disk" : "")}{(Upgrade is null ? "" : $", {Upgrade}")}{(HintBytesMax == 1 ? ", no hints" : "")}{(Healing.Margin < TimeSpan.FromSeconds(10) ? $", marks {Healing.Margin.TotalSeconds:0.00} s behind" : "")}{(Regions is null ? "" : $"; {Regions}")}{(Collections is null ? "" : $"; {Collections}")}{(Counters is null ? "" : $"; {Counters}")}{(Bank is null ? "" : $"; {Bank}")}{(Order is null ? "" : $"; {Order}")}{(Carts is null ? "" : $"; {Carts}")}{(AllowsStaleReads ? "; stale reads" : "")}{(Backups is null ? "" : $"; {Backups}")}; faults{(FaultReach == FaultReach.Anywhere ? "" : $" at n{Victim + 1}")}: {string.Join(" ", FaultKinds)}"
+        );
+
+    private static Shape DrawThemed(ulong seed)
+    {
         var chance = Chance.For(seed, "shape");
         var members = chance.Pick(MembersWeighted);
         var (n, r, w) = chance.Pick(QuorumsWeighted);
@@ -368,13 +383,13 @@ internal sealed record Shape
             SiblingsMax = chance.Hits(0.15) ? chance.Next(3, 8) : 100,
             Packing = Themes.PackingOf(seed),
             Shuffles = chance.Hits(0.7),
-            Settings = new(Chance.For(seed, "command order").Pick([CommandOrder.Slot, CommandOrder.All]), WithoutMajority.Merge),
-            BatchesSingleWrites = seed % 1_000_000 >= FirstBatched,
+            Settings = new(CommandOrder.All, WithoutMajority.Merge),
+            CachesCollections = seed % 1_000_000 >= FirstUsual,
             PromptHintsMax = seed % 1_000_000 >= FirstWaiting ? (int)(seed % 3) : NodeSeams.DefaultPromptHintsMax,
         };
-        if (shape.BatchesSingleWrites)
+        if (seed % 1_000_000 >= FirstUsual)
         {
-            shape = shape with { Work = shape.Work.MostlyBatched() with { DeletesUnnamed = seed % 1_000_000 >= FirstWaiting } };
+            shape = shape with { Work = shape.Work.MostlyPlain() with { DeletesUnnamed = seed % 1_000_000 >= FirstWaiting } };
         }
 
         if (seed >= FirstCuttingLogs)
@@ -392,9 +407,9 @@ internal sealed record Shape
             return Themes.Regions(shape, Chance.For(seed, "regions"), seed);
         }
 
-        if (seed >= FirstStaged)
+        if (seed >= FirstLateElements)
         {
-            return Themes.Staged(shape, Chance.For(seed, "staged races"), seed);
+            return Themes.WithLateElements(shape, Chance.For(seed, "staged races"));
         }
 
         if (seed >= FirstWithWrongClock)
@@ -489,33 +504,13 @@ internal sealed record Shape
         return seed < FirstElastic && seed % 11 == 10 ? shape with { Work = shape.Work with { Encoded = 0.5 } } : shape;
     }
 
-    /// <summary>Returns the shape with the nodes of some regions, and with the quorums that regions require.</summary>
-    public Shape In(RegionPlan regions) =>
-        this with
-        {
-            Regions = regions,
-            Members = regions.Founders,
-            Joiners = regions.Joiners.Count,
-            N = 3,
-            R = 2,
-            W = 2,
-        };
-
-    /// <summary>Describes the shape in one line.</summary>
-    public override string ToString() =>
-        string.Create(
-            CultureInfo.InvariantCulture,
-            $"{Members} nodes{(Zones > 1 ? $" in {Zones} zones" : "")}{(IsElastic ? $" and {Joiners} more ({string.Join(" ", Reshaping.Select(each => each.Kind))} every {ReshapePause.TotalSeconds:0.0} s)" : "")}, N={N} R={R} W={W}, order {Settings.Order}, {(Log is null ? "" : $"a log that is {Log.OfKeys.TotalMilliseconds:0} ms ahead, ")}{Settings.WithoutMajority} without a majority, {Work.Clients} clients on {Work.Keys}+{Work.LastWriteKeys} keys{(Replaces ? " (replaced)" : "")} for {Duration.TotalSeconds:0.0} s, timeout {Work.WaitTimeout.TotalMilliseconds:0} ms, wire {WireDelay.TotalMilliseconds:0.00} ms, sync {SyncDelay.TotalMilliseconds:0.00} ms, {Durability.ToString().ToLowerInvariant()}, skew {SkewMax.TotalSeconds:0.0} s, drift {DriftMax:0.000}, {(Shuffles ? "any order" : "in order")}{(BatchesSingleWrites ? ", single writes in batches" : "")}{(LosesDisk ? ", loses a disk" : "")}{(Upgrade is null ? "" : $", {Upgrade}")}{(HintBytesMax == 1 ? ", no hints" : "")}{(Healing.Margin < TimeSpan.FromSeconds(10) ? $", marks {Healing.Margin.TotalSeconds:0.00} s behind" : "")}{(Regions is null ? "" : $"; {Regions}")}{(Collections is null ? "" : $"; {Collections}")}{(Counters is null ? "" : $"; {Counters}")}{(Bank is null ? "" : $"; {Bank}")}{(Order is null ? "" : $"; {Order}")}{(Carts is null ? "" : $"; {Carts}")}{(AllowsStaleReads ? "; stale reads" : "")}{(Backups is null ? "" : $"; {Backups}")}; faults{(FaultReach == FaultReach.Anywhere ? "" : $" at n{Victim + 1}")}: {string.Join(" ", FaultKinds)}"
-        );
-
     // Short intervals bring many seals and cuts into the few seconds of faults. A long one shows who reads copies without asking the log.
-    private Shape WithLog(Chance chance)
+    private Shape Fitted(Chance chance)
     {
         var interval = TimeSpan.FromMilliseconds(chance.Pick([5, 20, 20, 100, 100, 1000, 1000, 12_000]));
         return this with
         {
-            Log = new BehindIntervals(interval, 5 * interval, BetweenCuts: 2 * interval),
-            Settings = Settings with { Order = CommandOrder.All },
+            Intervals = new BehindIntervals(interval, 5 * interval, BetweenCuts: 2 * interval),
             Upgrade =
                 Upgrade is { Holdup: Holdup.LeftOutByOperator or Holdup.LeftOutByOption } && !CanSpareMember
                     ? Upgrade with

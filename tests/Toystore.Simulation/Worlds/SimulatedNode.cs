@@ -7,9 +7,7 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
-using Toystore.Node.Running;
 using Toystore.Node.Runtime;
-using Toystore.Simulation.Ballots;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Disks;
 using Toystore.Simulation.Network;
@@ -150,10 +148,8 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                         RecentKeyBytes = index % 3 == 2 ? 1 << 10 : 1 << 20, // some nodes run out of it, and scan
                         Packing = world.Shape.Packing,
                         ShareTime = world.Shape.Counters?.ShareTime ?? default,
-                        BatchesSingleWrites = world.Shape.BatchesSingleWrites,
                         PromptHintsMax = world.Shape.PromptHintsMax,
-                        BallotsAhead = BallotEngine.AheadOf(world.Shape.Bank),
-                        Intervals = world.Shape.Log ?? BehindIntervals.Default,
+                        Intervals = world.Shape.Intervals,
                         Committed = (at, piece) => world.Oracles.Committed(index, at, piece),
                         Reads = world.Read,
                         Boot = new Guid(_boots, (short)index, 0, new byte[8]),
@@ -164,7 +160,6 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                         {
                             LevelToFound = world.Shape.Upgrade?.From ?? ClusterLevel.Newest,
                             FoundsMixed = true, // so that a few keys meet many combinations of owners
-                            UsesLog = world.Shape.Log is not null,
                             SettingsToFound = world.Shape.Settings,
                             PolicyToFound = ConflictPolicy.Siblings, // a shape that replaces says so in its options
                             Swim = world.Options.Membership.Over(world.Options.Network),

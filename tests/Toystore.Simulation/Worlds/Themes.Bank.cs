@@ -4,7 +4,7 @@ using Toystore.Simulation.Workloads;
 
 namespace Toystore.Simulation.Worlds;
 
-/// <content>Themes in which clients run atomic operations in and across slots, while leaders and the hub come and go.</content>
+/// <content>Themes in which clients run atomic operations in and across slots, while leaders come and go.</content>
 internal static partial class Themes
 {
     private static readonly IReadOnlyList<FaultKind> HarmlessToDisks =
@@ -57,7 +57,7 @@ internal static partial class Themes
         {
             Durability = needsFsync ? WriteDurability.Fsync : some.Durability,
 
-            // A round may read all its keys at once, each with a call of its own. The last has three for each account, and a watched one.
+            // An operation may load all its keys at once, each with a call of its own. The last has three for each account, and a watched one.
             CallsMax = Math.Max(some.CallsMax, (3 * accounts) + 1),
             Work = some.Work with
             {
@@ -127,8 +127,7 @@ internal static partial class Themes
         };
     }
 
-    // Single links stay cut for seconds. The leader keeps its majority but misses plain writes, and the owner that it cannot reach is left
-    // with an open vote, and asks for a recovery.
+    // Single links stay cut for seconds. The leader keeps its majority but its own copy misses quorum writes.
     private static Shape WithNotes(Shape shape, Chance chance) =>
         shape with
         {

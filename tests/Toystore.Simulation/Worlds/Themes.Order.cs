@@ -43,15 +43,9 @@ internal static partial class Themes
         // Without a majority, plain and merging writes are linearizable only if the cluster refuses them.
         var keepsMajority =
             some.FaultKinds.Count == 0 || (some.FaultReach != FaultReach.Anywhere && !some.FaultKinds.Contains(FaultKind.Isolate));
-        var order = mix.Scope switch
-        {
-            OrderScope.All => CommandOrder.All,
-            OrderScope.Slot => CommandOrder.Slot,
-            _ => shape.Settings.Order,
-        };
         return some with
         {
-            Settings = new(order, keepsMajority || mix.IsAtomicOnly ? WithoutMajority.Merge : WithoutMajority.Refuse),
+            Settings = new(CommandOrder.All, keepsMajority || mix.IsAtomicOnly ? WithoutMajority.Merge : WithoutMajority.Refuse),
             SkewMax = clocksAgree ? TimeSpan.Zero : shape.SkewMax,
             DriftMax = clocksAgree ? 0 : shape.DriftMax,
             FaultKinds = [.. some.FaultKinds.Where(kind => !(clocksAgree && kind == FaultKind.ClockJump))],
@@ -89,7 +83,7 @@ internal static partial class Themes
             CallsMax = 4096,
             Replaces = chance.Hits(0.5),
             AllowsStaleReads = chance.Hits(0.5),
-            Victim = chance.Hits(0.3) ? 0 : chance.Next(members), // n1 is the hub
+            Victim = chance.Hits(0.3) ? 0 : chance.Next(members), // n1 leads first
             LosesDisk = false,
             FaultKinds = [],
             FaultPause = chance.Between(TimeSpan.FromMilliseconds(300), TimeSpan.FromMilliseconds(1500)),

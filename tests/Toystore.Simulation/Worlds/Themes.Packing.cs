@@ -13,7 +13,7 @@ internal static partial class Themes
     /// <summary>Returns the packing limits of a seed. Seeds whose writes take the fallback path pack nothing.</summary>
     public static PackingLimits PackingOf(ulong seed)
     {
-        if (seed % 1_000_000 < Shape.FirstBatched)
+        if (seed % 1_000_000 < Shape.FirstUsual)
         {
             return PackingLimits.None;
         }

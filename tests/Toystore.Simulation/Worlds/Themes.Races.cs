@@ -57,32 +57,30 @@ internal static partial class Themes
         };
         return some with
         {
-            Settings = new(ordersAll ? CommandOrder.All : CommandOrder.Slot, avoidsVictim ? WithoutMajority.Merge : WithoutMajority.Refuse),
+            Settings = new(CommandOrder.All, avoidsVictim ? WithoutMajority.Merge : WithoutMajority.Refuse),
             Work = InBackground(shape.Work) with { Duration = RacesPerRun * beat, Pause = beat, WaitTimeout = timeout },
             Order = new OrderPlan(mix, Clients: 0, beat) { HasRaces = true, Avoided = avoidsVictim ? some.Victim : null },
         };
     }
 
-    /// <summary>Returns the shape that a seed drew, without random faults. The seed modulo 3 chooses a <see cref="StagedRace"/>.</summary>
-    public static Shape Staged(Shape shape, Chance chance, ulong seed)
+    /// <summary>Returns the shape that a seed drew, with <see cref="LateElements"/> in place of random faults.</summary>
+    public static Shape WithLateElements(Shape shape, Chance chance)
     {
-        var race = (StagedRace)(seed % 3);
-        var needsStandIns = race == StagedRace.LateElements;
         var beat = TimeSpan.FromSeconds(2);
         var mix = new RequestMix { Tags = [], Scope = OrderScope.All };
         return Healthy(shape, 3, chance) with
         {
-            Members = needsStandIns ? 5 : 4,
+            Members = 5,
             Healing = shape.Healing,
             HintBytesMax = shape.HintBytesMax,
             StragglerMean = beat / 4,
-            Settings = new(CommandOrder.All, needsStandIns ? WithoutMajority.Merge : WithoutMajority.Refuse),
+            Settings = new(CommandOrder.All, WithoutMajority.Merge),
             Work = InBackground(shape.Work) with { Duration = beat, WaitTimeout = beat },
-            Order = new OrderPlan(mix, Clients: 0, beat) { HasRaces = true, Staged = race },
+            Order = new OrderPlan(mix, Clients: 0, beat) { HasRaces = true, HasLateElements = true },
         };
     }
 
-    // The victim leads the first slot. In half of the runs all slots have the same leader and owners, so that their jobs share batches.
+    // The victim is the first owner of the first slot. In half of the runs all slots have the same owners.
     private static string[] RaceTags(Shape shape, Chance chance)
     {
         var ring = Topologies.Of(shape).Ring;

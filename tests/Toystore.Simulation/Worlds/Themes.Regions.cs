@@ -229,7 +229,7 @@ internal static partial class Themes
             BetweenReports = TimeSpan.FromSeconds(Math.Clamp(healing.BetweenReports.TotalSeconds * 2, 1, 15)),
         };
 
-    // Local keys share their slots with global ones, and so meet their votes, holds and batches.
+    // Local keys share their slots with global ones, and so meet their records and positions.
     private static string[] LocalKeysBeside(Shape shape)
     {
         var tags = shape.Order?.Mix.Tags.Distinct()

@@ -178,13 +178,11 @@ internal sealed class World : IClusterUnderTest
 
     public bool HasSlowNodes => Shape.FaultKinds.Contains(FaultKind.Stall);
 
-    public bool MayPausePipelines => Shape.RequestsMax < 1000 || Shape.Log is not null; // far more than all clients ever have under way
-
     public bool ExcusesNoDamage => Shape.ExcusesNoDamage;
 
     public WriteDurability Durability => Shape.Durability;
 
-    public TimeSpan WriteBehindMax => Shape.Log?.OfElements + TimeSpan.FromSeconds(1) ?? TimeSpan.Zero;
+    public TimeSpan WriteBehindMax => Shape.Intervals.OfElements + TimeSpan.FromSeconds(1);
 
     public TimeSpan ClockSkewMax => Options.ClockSkewMax;
 

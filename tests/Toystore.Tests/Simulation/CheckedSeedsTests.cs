@@ -14,7 +14,7 @@ public sealed class CheckedSeedsTests
     {
         var seeds = All.Select(static seed => (int)seed).ToList();
         Assert.Distinct(seeds);
-        Assert.Empty(Enumerable.Range(1, 18).Concat(Enumerable.Range(500_001, 32)).Except(seeds)); // the first two themes, without a gap
+        Assert.Empty(Enumerable.Range(500_001, 26).Except(seeds)); // the first theme, without a gap
     }
 
     [Theory]
@@ -36,7 +36,6 @@ public sealed class CheckedSeedsTests
     public void Some_seeds_force_each_of_the_rare_paths()
     {
         var shapes = All.Select(Shape.Draw).ToList();
-        Assert.Contains(shapes, static shape => !shape.BatchesSingleWrites);
         Assert.Contains(shapes, static shape => shape.PromptHintsMax == 0);
         Assert.Contains(shapes, static shape => shape.CollectionCacheBytes == 1);
     }

@@ -55,14 +55,6 @@ public sealed class SeedTests
         AssertPasses(23_600_163, reaches: ["R = 1, stale) shows nothing"], faults: [34, 35, 36, 37, 50]);
 
     [Fact]
-    public void A_recovery_ends_although_a_round_trip_takes_more_than_half_of_the_timeout() =>
-        AssertPasses(25_880_025, reaches: ["Recovering an interrupted atomic operation"]);
-
-    [Fact]
-    public void A_recovery_that_waits_for_a_failed_owner_ends_while_senders_still_ask_for_their_receipts() =>
-        AssertPasses(29_910_113, reaches: ["loses power", "Recovering an interrupted atomic operation"], faults: [1]);
-
-    [Fact]
     public void The_bank_survives_a_disk_that_is_lost_during_a_move() =>
         AssertPasses(26_500_000, reaches: ["its disk is wiped while slots move", SlotsAreLost]);
 
@@ -109,10 +101,6 @@ public sealed class SeedTests
         AssertPasses(503_527, reaches: ["its disk is rolled back", "Warning 1502:"], faults: [1]);
 
     [Fact]
-    public void A_link_that_doubles_frames_does_not_double_writes_that_are_forwarded_together() =>
-        AssertPasses(11_772_315, reaches: ["does not double the writes"]);
-
-    [Fact]
     public void Floors_hold_when_a_node_starts_on_a_read_only_disk() => AssertPasses(21_000_974, reaches: [StartsUnwritable]);
 
     [Fact]
@@ -122,34 +110,6 @@ public sealed class SeedTests
     [Fact]
     public void The_pause_of_a_node_does_not_count_against_a_request_when_the_node_is_killed_in_it() =>
         AssertPasses(38_700_216, reaches: ["Stall n2", "is told nothing: the connection broke"], faults: [1, 2, 3]);
-
-    [Fact]
-    public void A_write_is_not_unknown_under_a_ballot_that_the_other_end_of_a_cut_link_has_never_seen() =>
-        AssertPasses(38_610_091, reaches: ["n1>n2  cut", "takes over slot"], faults: [1]);
-
-    [Fact]
-    public void A_write_back_does_not_wait_for_a_hung_disk_after_slow_answers_have_raised_the_timeout() =>
-        AssertPasses(21_630_009, reaches: ["A write to this node's disk has taken"], faults: []);
-
-    [Fact]
-    public void An_election_that_one_owner_has_refused_does_not_wait_for_another_with_a_slow_disk() =>
-        AssertPasses(21_640_001, reaches: ["A write to this node's disk has taken"]);
-
-    [Fact]
-    public void An_election_that_one_owner_has_refused_does_not_wait_for_another_behind_a_cut_link() =>
-        AssertPasses(38_630_189, reaches: ["n1>n3  cut"], faults: [1]);
-
-    [Fact]
-    public void A_ballot_that_a_slow_leader_lends_is_not_taken_by_the_next_owner_unasked() =>
-        AssertPasses(21_660_121, reaches: ["A write to this node's disk has taken"], faults: []);
-
-    [Fact]
-    public void A_request_goes_to_the_next_hub_of_last_resort_if_the_first_is_behind_a_cut_link() =>
-        AssertPasses(21_660_021, reaches: ["n1>n2  cut"], faults: []);
-
-    [Fact]
-    public void An_owner_that_is_cut_off_from_the_hub_and_its_lender_does_not_take_the_slot_unasked() =>
-        AssertPasses(21_660_097, reaches: ["n1>n4  cut", "n1>n2  cut"], faults: []);
 
     // A campaign proves little unless every kind of outcome occurs.
     [Fact]
@@ -169,7 +129,6 @@ public sealed class SeedTests
         );
     }
 
-    // Assert.Null would cut the message short.
     [Fact]
     public void A_refilled_owner_need_not_have_a_write_that_is_only_in_the_log() =>
         AssertPasses(139_501_009, reaches: ["leads the log", "Warning 1320:"]);
@@ -201,6 +160,7 @@ public sealed class SeedTests
     public void A_raise_to_the_log_waits_for_a_member_while_another_is_being_refilled() =>
         AssertPasses(105_501_232, reaches: ["has taken over from the ballots"]);
 
+    // Assert.Null would cut the message short.
     private static void AssertPasses(ulong seed, string[] reaches, int[]? faults = null)
     {
         var failure = Replay.Failure(seed, reaches, faults);

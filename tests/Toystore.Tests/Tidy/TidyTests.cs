@@ -53,12 +53,7 @@ public sealed partial class TidyTests
 
     [Fact]
     public void Simulated_clients_and_oracles_know_nothing_of_how_atomic_operations_are_ordered() =>
-        NoLine(
-            ["tests/Toystore.Simulation"],
-            BallotEngineUse(),
-            "ask the node over Redis or IToystore, or go through BallotEngine",
-            except: "Ballots/"
-        );
+        NoLine(["tests/Toystore.Simulation"], EngineUse(), "ask the node over Redis or IToystore");
 
     [Fact]
     public void Tests_with_a_process_or_a_real_disk_stay_out_of_the_quick_check() =>
@@ -180,10 +175,8 @@ public sealed partial class TidyTests
     )]
     private static partial Regex OutsideWorld();
 
-    [GeneratedRegex(
-        @"^using Toystore\.(Core\.Voting|Node\.(Jobs|Requests|Rounds|Routing|Voting));|\b[eE]ngine[!?]?\.(Commands|Votes|BatchAfter)\b"
-    )]
-    private static partial Regex BallotEngineUse();
+    [GeneratedRegex(@"^using Toystore\.Node\.(Clients|Jobs|Requests);|\b[eE]ngine[!?]?\.Commands\b")]
+    private static partial Regex EngineUse();
 
     [GeneratedRegex(@"\b(TODO|FIXME|HACK|XXX)\b|NotImplementedException|Skip\s*=\s*""")]
     private static partial Regex Unfinished();

@@ -15,7 +15,7 @@ internal static class RegionWorld
     {
         shape ??= new Shape
         {
-            BatchesSingleWrites = true,
+            CachesCollections = true,
             Work = new WorkloadPlan { WaitTimeout = TimeSpan.FromSeconds(2) },
         };
         var world = new World(1, shape.In(regions) with { Reshaping = [(ReshapeKind.Join, 1)] });

@@ -14,7 +14,6 @@ public sealed partial class ProgramTests
     [InlineData("--theme full-disks --skip 1000 --seeds 3", 21_501_001, 3)]
     [InlineData("--theme full-disks --skip 499997 --seeds 2", 21_999_998, 2)]
     [InlineData("--theme full-disks --skip 499979 --minutes 10", 21_999_980, 20)]
-    [InlineData("--theme unbatched --skip 499997 --minutes 10", 499_998, 2)]
     public async Task A_theme_runs_its_own_seeds_and_no_others(string line, int first, int count) =>
         Assert.Equal(Enumerable.Range(first, count), await SeedsRunAsync(line));
 
