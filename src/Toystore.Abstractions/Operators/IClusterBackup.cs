@@ -15,7 +15,7 @@ internal interface IClusterBackup
     /// <summary>Has this node begin a backup to its own place, unless it is making one.</summary>
     Task<BackupState> BeginBackupAsync(CancellationToken cancellationToken);
 
-    /// <summary>Begins, renews or ends the snapshots of a cut; in a cluster with ballots, those of some slots of a row.</summary>
+    /// <summary>Begins, renews or ends the snapshots of a cut.</summary>
     Task<SnapshotAnswer> SnapshotAsync(SnapshotOrder order, CancellationToken cancellationToken);
 
     /// <summary>Reads the next keys of some slots from all their owners and stand-ins.</summary>
@@ -58,7 +58,7 @@ internal enum SlotDetail
     /// <summary>The keys that show something, as bare entries.</summary>
     Keys,
 
-    /// <summary>The keys with their versions; a bare entry for each collection.</summary>
+    /// <summary>The keys with their versions; a bare entry for each collection that has element records.</summary>
     Values,
 }
 
@@ -69,10 +69,7 @@ internal enum SlotDetail
 /// <param name="After">The key of the first slot after which to go on; null for its beginning.</param>
 internal sealed record SlotQuery(int[] Slots, SlotDetail Detail, byte[] Prefix, byte[]? After)
 {
-    /// <summary>The snapshots that slots are to be read from. Other slots are read as they are now.</summary>
-    public SlotSnapshot[]? Snapshots { get; set; }
-
-    /// <summary>The cut that is to be read; null to read the slots as they are now.</summary>
+    /// <summary>The cut that is to be read; null for the present keys, as a restore lists them.</summary>
     public BackupCut? Cut { get; set; }
 }
 
@@ -89,20 +86,13 @@ internal sealed record SlotPage(SlotState[] Slots, byte[]? Next) : WithEntries;
 /// <param name="IsUnread">True if no owner that knows the slot has answered.</param>
 internal sealed record SlotState(int Slot, ulong? Hash, string? Doubt, bool IsUnread)
 {
-    /// <summary>True if the slot was read as it is now, since its snapshot is gone.</summary>
+    /// <summary>True if a member has lost its snapshots of the cut.</summary>
     public bool HasLostSnapshot { get; set; }
-
-    /// <summary>True if a strict read may miss an acknowledged write. Only set for <see cref="SlotDetail.Hashes"/>.</summary>
-    [JsonIgnore]
-    public bool MayMissWrites { get; init; }
 }
 
 /// <summary>A question for the elements of a collection after a cursor, or from the first on.</summary>
 internal sealed record PartQuery(byte[] Key, string? After)
 {
-    /// <summary>The id of the snapshot that the collection is to be read from; null to read it as it is now.</summary>
-    public long? Snapshot { get; set; }
-
     /// <summary>The cut that is to be read; null to read the collection as it is now.</summary>
     public BackupCut? Cut { get; set; }
 }
@@ -112,7 +102,7 @@ internal sealed record PartQuery(byte[] Key, string? After)
 /// <param name="Doubt">The reason why acknowledged elements may be missing; null if none are.</param>
 internal sealed record PartPage(string? Next, string? Doubt) : WithEntries
 {
-    /// <summary>True if the elements were read as they are now, since the snapshot is gone.</summary>
+    /// <summary>True if a member has lost its snapshots of the cut.</summary>
     public bool HasLostSnapshot { get; set; }
 
     /// <summary>True if the node is still reading the collection from a cut, so that the page has to be asked for again.</summary>

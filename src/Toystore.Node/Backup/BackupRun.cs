@@ -81,8 +81,8 @@ internal sealed class BackupRun
             Lineage = state.Lineage,
         };
 
-        // Try a read first, so that a caller who may not read leaves no run behind.
-        _ = await cluster.AskAsync(its => its.ReadSlotsAsync(new([0], SlotDetail.Hashes, [], null), cancellationToken), cancellationToken);
+        // This order does nothing, but a caller who may not read is refused, and leaves no run behind.
+        _ = await cluster.AskAsync(its => its.SnapshotAsync(new SnapshotOrder(SnapshotStep.Keep), cancellationToken), cancellationToken);
         await archive.IntroduceAsync(cancellationToken);
         await archive.WriteAsync(Archive.RunFile(id), begun, BackupJson.Default.BackupManifest, cancellationToken);
         return new BackupRun(cluster, archive, begun);
@@ -176,7 +176,7 @@ internal sealed class BackupRun
     {
         var stored = await _archive.StoredAsync(cancellationToken);
         var cut = await RunCut.TakeAsync(_cluster, cancellationToken);
-        for (var row = 0; cut is not null && row < _rows.Length; row++)
+        for (var row = 0; row < _rows.Length; row++)
         {
             _ofEarlierCuts[row] = _rows[row] ?? _ofEarlierCuts[row];
             _rows[row] = null;
@@ -186,8 +186,8 @@ internal sealed class BackupRun
         _isPassOver = false;
         var shared = new RowWriter.Shared(_cluster, _archive, Encoding.UTF8.GetBytes(_begun.Prefix), terms, stored, HeartbeatAsync, cut);
         await Task.WhenAll(Enumerable.Range(0, RowsAtOnce).Select(_ => WorkAsync(shared, cancellationToken)));
-        await (cut?.EndAsync(cancellationToken) ?? Task.CompletedTask);
-        _lostCuts += cut is { HasLostSnapshot: true } ? 1 : 0;
+        await cut.EndAsync(cancellationToken);
+        _lostCuts += cut.HasLostSnapshot ? 1 : 0;
         return !_isPassOver;
     }
 
@@ -203,10 +203,7 @@ internal sealed class BackupRun
                     break;
                 }
 
-                if (_rows[row] is null)
-                {
-                    await WriteRowAsync(shared, row, cancellationToken);
-                }
+                await WriteRowAsync(shared, row, cancellationToken);
             }
         }
         catch
@@ -220,7 +217,7 @@ internal sealed class BackupRun
     {
         var earlier = _ofEarlierCuts[row];
         var note = await new RowWriter(shared, row).WriteAsync(earlier ?? _begun.Rows.ElementAtOrDefault(row), cancellationToken);
-        if (note.Doubts.Length > 0 && shared.Cut is { } cut && IsWorthAnotherCut(cut))
+        if (note.Doubts.Length > 0 && IsWorthAnotherCut(shared.Cut))
         {
             _isPassOver = true;
             return;

@@ -1,11 +1,8 @@
-using Toystore.Commands;
-using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Healing;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
-using Toystore.Node.Rounds;
 using Toystore.Node.Routing;
 using Toystore.Node.Runtime;
 
@@ -21,7 +18,7 @@ internal sealed class ClusterBackup(
     ServingState serving,
     TimeProvider time,
     SlotSurvey survey,
-    CutTaker? cuts,
+    CutTaker cuts,
     CutReader cutReader,
     KeyRestorer restorer,
     CommandRouter commands
@@ -64,35 +61,22 @@ internal sealed class ClusterBackup(
     public async Task<SnapshotAnswer> SnapshotAsync(SnapshotOrder order, CancellationToken cancellationToken)
     {
         RequireReady();
-        if (
-            !Enum.IsDefined(order.Step)
-            || order.Snapshots.Length > SlotSet.RowLength
-            || !Array.TrueForAll(order.Snapshots, static each => each?.Slot is >= 0 and < Slot.Count)
-        )
+        if (!Enum.IsDefined(order.Step))
         {
-            throw new BackupException(
-                "A snapshot request needs one of the steps Begin, Keep and End, and at most 128 snapshots of valid slots."
-            );
+            throw new BackupException("A snapshot request needs one of the steps Begin, Keep and End.");
         }
 
-        if (cuts is not null || order.Snapshots.Length == 0)
-        {
-            return new SnapshotAnswer([], []) { Cut = order.Snapshots.Length == 0 ? await RunAsync(order) : null };
-        }
-
-        var asked = order.Snapshots;
-        var empty = Array.Empty<int>();
         if (order.Step == SnapshotStep.Begin)
         {
-            var query = new SlotQuery([.. asked.Select(static each => each.Slot)], SlotDetail.Hashes, [], null);
-            var states = (await survey.ReadAsync(query, BytesAtOnce, cancellationToken)).Slots;
-            empty = [.. states.Where(static state => state.Hash == 0).Select(static state => state.Slot)];
-            var safe = states.Where(static state => !state.MayMissWrites).Select(static state => state.Slot).ToHashSet();
-            asked = [.. query.Slots.Except(empty).Select(slot => new SlotSnapshot(slot, 0, MayMissWrites: !safe.Contains(slot)))];
+            return new SnapshotAnswer(await cuts.TakeAsync());
         }
 
-        var held = await Task.WhenAll(asked.Select(each => RunAsync(order.Step, each)));
-        return new SnapshotAnswer([.. held.OfType<SlotSnapshot>()], empty);
+        if (order.Cut is { } cut)
+        {
+            await cuts.TellAsync(cut, order.Step == SnapshotStep.Keep ? CutStep.Keep : CutStep.Drop);
+        }
+
+        return new SnapshotAnswer(Cut: null);
     }
 
     /// <inheritdoc/>
@@ -117,11 +101,6 @@ internal sealed class ClusterBackup(
     {
         RequireReady();
         var page = query.Cut is { } cut ? await cutReader.ReadPartAsync(cut, query) : await PartReader.ReadAsync(commands, query);
-        if (query.Snapshot is { } id)
-        {
-            page = await PartReader.FromSnapshotAsync(commands, query, id, page);
-        }
-
         if (page.Entries is [var entry])
         {
             await SpendAsync(entry.Bytes + CostOfWrite, cancellationToken);
@@ -171,33 +150,6 @@ internal sealed class ClusterBackup(
         }
 
         return answer;
-    }
-
-    private async Task<BackupCut?> RunAsync(SnapshotOrder order)
-    {
-        if (cuts is not null && order.Cut is { } cut)
-        {
-            await cuts.TellAsync(cut, order.Step == SnapshotStep.Keep ? CutStep.Keep : CutStep.Drop);
-        }
-
-        return cuts is not null && order is { Step: SnapshotStep.Begin, Cut: null } ? await cuts.TakeAsync() : null;
-    }
-
-    // Returns null if the step has failed.
-    private async Task<SlotSnapshot?> RunAsync(SnapshotStep step, SlotSnapshot snapshot)
-    {
-        var job = step switch
-        {
-            SnapshotStep.Begin => SnapshotJobs.ToBegin(),
-            SnapshotStep.Keep => SnapshotJobs.ToKeep(snapshot.Id),
-            _ => SnapshotJobs.ToEnd(snapshot.Id),
-        };
-        return await commands.UseSnapshotAsync(new Slot((ushort)snapshot.Slot), job) switch
-        {
-            Reply.Integer(var id) => snapshot with { Id = id },
-            Reply.Error => null,
-            _ => snapshot,
-        };
     }
 
     // The pause for a large value must not outlast its caller's timeout.

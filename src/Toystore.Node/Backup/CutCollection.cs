@@ -3,7 +3,6 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Versions;
 using Toystore.Node.Collections;
-using Toystore.Node.Rounds;
 
 namespace Toystore.Node.Backup;
 
@@ -13,7 +12,8 @@ internal sealed class CutCollection(Key key)
     private static readonly int PageElementsMax = new ElementReadOptions().Limit;
 
     private readonly Running.HotKey _records = new(key);
-    private KeyImage? _image;
+    private KeyContent _content;
+    private ElementOrder? _order; // null if the key holds no collection
     private string? _doubt;
     private bool _hasLostSnapshot;
 
@@ -54,11 +54,9 @@ internal sealed class CutCollection(Key key)
     /// <summary>Sorts the elements, which takes long for many.</summary>
     public void Finish(UnixTime now)
     {
-        _image = new KeyImage(_records.Open(now));
-        if (_image.Count > 0)
-        {
-            _image.Sort();
-        }
+        _content = _records.Open(now).Found;
+        Element[] elements = [.. _content.Collection?.All ?? []];
+        _order = elements.Length > 0 ? new ElementOrder(ElementPage.ComparerOf(_content.Type), elements) : null;
     }
 
     /// <summary>Returns the page after a cursor, or the first.</summary>
@@ -66,10 +64,10 @@ internal sealed class CutCollection(Key key)
 
     private PartPage PageAfter(string? cursor, int elementsMax)
     {
-        var reply = _image is { Order: { } order }
+        var reply = _order is { } order
             ? ElementCommands.ReplyOf(
-                _image.Type,
-                _image.ExpiresAt,
+                _content.Type,
+                _content.ExpiresAt,
                 ElementPage.After(order, Encoding.UTF8.GetBytes(cursor ?? ""), elementsMax)
             )
             : Reply.Null.Instance;

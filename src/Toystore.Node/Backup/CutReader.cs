@@ -28,7 +28,7 @@ internal sealed class CutReader(CurrentCluster current, IPeers peers, LocalSlots
         var request = SlotSurvey.RequestOf(query, bytes, members.Count) with { Cut = cut.Id };
         var answers = await Task.WhenAll(members.Select(AskForBothAsync));
         await Task.Yield(); // leaves the thread that has read the last answer to its sockets
-        var page = new SurveyFold(cluster, request, answers, Now).ToPage([]);
+        var page = new SurveyFold(cluster, request, answers, Now).ToPage();
         Array.ForEach(page.Slots, state => state.HasLostSnapshot = held is null || HasLostAny(cut, answers));
         return page;
 
@@ -117,7 +117,7 @@ internal sealed class CutReader(CurrentCluster current, IPeers peers, LocalSlots
             await Task.Yield(); // leaves the thread that has read the last answer to its sockets
             var records = new List<(Key Key, Container Container)>();
             var fold = new SurveyFold(cluster, request, answers, Now) { Merged = records };
-            collection.Add(records, fold.ToPage([]).Slots[0].Doubt, HasLostAny(cut, answers), Now);
+            collection.Add(records, fold.ToPage().Slots[0].Doubt, HasLostAny(cut, answers), Now);
             if (last is null)
             {
                 var now = Now;

@@ -14,7 +14,7 @@ internal sealed class HeldCuts(
     IStore store,
     SlotKnowledge knowledge,
     HintStore hints,
-    Positions? positions,
+    Positions positions,
     Func<Action, Task> runAside,
     TimeProvider time
 ) : IDisposable
@@ -87,8 +87,8 @@ internal sealed class HeldCuts(
 
         var from = new ByteReader(request.Positions);
         var needed = SlotNumbers.Read(ref from);
-        var behind = from.IsWhole ? SlotNumbers.Of(slot => positions![slot]).Below(needed) : SlotSet.All();
-        var losses = positions!.Losses;
+        var behind = from.IsWhole ? SlotNumbers.Of(slot => positions[slot]).Below(needed) : SlotSet.All();
+        var losses = positions.Losses;
         var known = knowledge.Before(cut.Cluster, SlotSet.All().Slots());
         var snapshot = await TakeSnapshotAsync();
         lock (_lock)

@@ -37,7 +37,7 @@ internal sealed class KeyRestorer(
     NodeLimits limits,
     TimeProvider time,
     Routing.CommandRouter commands,
-    IWays? ways
+    IWays ways
 )
 {
     // The low bits of an actor's generation, which tell processes apart. The others are those of the restore's id.
@@ -119,8 +119,8 @@ internal sealed class KeyRestorer(
         if (cluster.IsLogged(key))
         {
             // An earlier try may have reached only the owners, and a client's last write only the log.
-            var isSynced = !OutsideVersions.AreIn(held) || await ways!.TrySyncAsync(cluster, key, deadline);
-            if (!isSynced || await ways!.ReadLoggedAsync(key, deadline) is not { } logged)
+            var isSynced = !OutsideVersions.AreIn(held) || await ways.TrySyncAsync(cluster, key, deadline);
+            if (!isSynced || await ways.ReadLoggedAsync(key, deadline) is not { } logged)
             {
                 return (Restored.Again, NoLeader);
             }
@@ -310,7 +310,7 @@ internal sealed class KeyRestorer(
             return await AskForRetryAsync(written.Newer, deadline, $"Too few owners of a key stored it. {written.Detail}");
         }
 
-        return !cluster.IsLogged(key) || await ways!.TrySyncAsync(cluster, key, deadline) ? (outcome, null) : (Restored.Again, NoLeader);
+        return !cluster.IsLogged(key) || await ways.TrySyncAsync(cluster, key, deadline) ? (outcome, null) : (Restored.Again, NoLeader);
     }
 
     private async Task<(Restored, string?)> AddAsync(RestoreBatch batch, BackupEntry entry, Restored outcome)

@@ -227,14 +227,11 @@ internal sealed class LocalSlots(
 
     private static Key ClientKeyOf(Key record) => ElementKeys.TryGetCollection(record, out var collection) ? collection : record;
 
-    // Element records are read again with their collection, so their bytes need not travel with the slot. Without a cut, nor do heads.
-    private static Container Trimmed(PeerRequest.ScanSlots request, Container container)
-    {
-        var isReadAgain = container.Has(ValueKind.Element) || (request.Cut == 0 && container.Siblings is [{ Kind: ValueKind.Collection }]);
-        return request.Collection is not null || (request.Detail == SlotDetail.Values && !isReadAgain)
+    // Element records are read again with their collection, so their bytes need not travel with the slot.
+    private static Container Trimmed(PeerRequest.ScanSlots request, Container container) =>
+        request.Collection is not null || (request.Detail == SlotDetail.Values && !container.Has(ValueKind.Element))
             ? container
             : container.WithoutValues();
-    }
 
     private HeldKey Decode(PeerRequest.ScanSlots request, StoreRecord record)
     {

@@ -10,7 +10,6 @@ namespace Toystore.Node.Backup;
 /// </remarks>
 internal sealed class RowWriter(RowWriter.Shared shared, int row)
 {
-    private const int CollectionsAtOnce = 16;
     private const int SmallPackBytes = 256 << 10;
     private const int SmallPacksMax = 16;
 
@@ -18,7 +17,6 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
     private static readonly TimeSpan RowTimeMax = TimeSpan.FromDays(1);
 
     private readonly PackWriter _packs = new(shared.Archive);
-    private readonly RowSnapshots _snapshots = new(shared.Cluster);
     private readonly SlotWriter?[] _writers = new SlotWriter?[BackupRow.SlotCount];
     private readonly int _first = row * BackupRow.SlotCount;
 
@@ -29,27 +27,9 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
         var basis = await ReadBaseAsync(earlier, cancellationToken);
         var reusable = ReusableOf(basis);
         _packs.Offer(basis, reusable);
-        var left = await ChangedSlotsAsync(earlier?.Terms == shared.Terms ? basis : BackupRow.Empty, reusable, cancellationToken);
-        if (shared.Cut is not null)
-        {
-            Array.ForEach(left, slot => _writers[slot - _first] = new SlotWriter(slot - _first, _packs));
-            await ReadAsync(left, cancellationToken);
-        }
-
-        for (var pass = 0; shared.Cut is null && left.Length > 0; pass++)
-        {
-            // A slot without a snapshot is read twice to confirm that it has not changed. That second read needs no pause; retries do.
-            var needsNoPause =
-                pass == 0 || (pass == 1 && Array.Exists(left, slot => _writers[slot - _first] is { MayBeTorn: true, Doubt: null }));
-            if (!needsNoPause && !await shared.WaitAsync(cancellationToken))
-            {
-                break;
-            }
-
-            await ReadOrConfirmAsync(left, cancellationToken);
-            left = Array.FindAll(left, slot => _writers[slot - _first]!.Problem is not null);
-        }
-
+        var changed = await ChangedSlotsAsync(earlier?.Terms == shared.Terms ? basis : BackupRow.Empty, reusable, cancellationToken);
+        Array.ForEach(changed, slot => _writers[slot - _first] = new SlotWriter(slot - _first, _packs));
+        await ReadAsync(changed, cancellationToken);
         await _packs.FlushAsync(cancellationToken);
         var slots = new BackupSlot[BackupRow.SlotCount];
         var doubts = new List<SlotDoubt>();
@@ -61,7 +41,7 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
                 read is null ? basis.Slots[index]
                 : isTakenOver ? basis.Slots[index] with { Hash = null }
                 : read.ToSlot(hasAllRecords: shared.Prefix.Length == 0);
-            if (read?.Problem is { } reason)
+            if (read?.Doubt is { } reason)
             {
                 var asOf = isTakenOver
                     ? Array.Find(earlier!.Doubts, doubt => doubt.Slot == _first + index)?.AsOf ?? earlier.From
@@ -114,7 +94,7 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
             return all;
         }
 
-        var query = new SlotQuery(asked, SlotDetail.Hashes, [], null) { Cut = shared.Cut?.Cut };
+        var query = new SlotQuery(asked, SlotDetail.Hashes, [], null) { Cut = shared.Cut.Cut };
         var page = await shared.Cluster.AskAsync(its => its.ReadSlotsAsync(query, cancellationToken), cancellationToken);
         return
         [
@@ -124,29 +104,9 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
         ];
     }
 
-    private async Task ReadOrConfirmAsync(int[] slots, CancellationToken cancellationToken)
-    {
-        var earlier = Array.ConvertAll(slots, slot => _writers[slot - _first]);
-        var empty = await _snapshots.BeginAsync(slots, cancellationToken);
-        foreach (var slot in slots)
-        {
-            _writers[slot - _first] = new SlotWriter(slot - _first, _packs) { MayBeTorn = !empty.Contains(slot) };
-        }
-
-        await ReadAsync([.. slots.Except(empty)], cancellationToken);
-        foreach (var (slot, first) in slots.Zip(earlier))
-        {
-            if (_writers[slot - _first] is { MayBeTorn: true } second && first?.IsConfirmedBy(second) == true)
-            {
-                first.MayBeTorn = false;
-                _writers[slot - _first] = first;
-            }
-        }
-    }
-
     private async Task ReadAsync(int[] slots, CancellationToken cancellationToken)
     {
-        var query = new SlotQuery(slots, SlotDetail.Values, shared.Prefix, null) { Snapshots = _snapshots.Held, Cut = shared.Cut?.Cut };
+        var query = new SlotQuery(slots, SlotDetail.Values, shared.Prefix, null) { Cut = shared.Cut.Cut };
         await foreach (var page in shared.Cluster.PagesAsync(query, cancellationToken))
         {
             await Task.Yield(); // leaves the thread that has read the answer to its sockets
@@ -155,30 +115,17 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
                 _writers[state.Slot - _first]!.Note(state);
                 if (state.HasLostSnapshot)
                 {
-                    _snapshots.NoteLost(state.Slot);
-                    shared.Cut?.HasLostSnapshot = true;
+                    shared.Cut.HasLostSnapshot = true;
                 }
             }
 
-            // A bare entry (only a key) stands for a collection, which is read separately. The first pages of several collections are
-            // fetched at once, but not from a cut, where the node has each in memory from its first page on.
-            var unasked = new Queue<BackupEntry>(page.Entries.Where(static entry => entry.IsBare));
-            var asked = new Queue<PartPage>();
+            // A bare entry (only a key) stands for a collection, which is read separately.
             foreach (var entry in page.Entries)
             {
-                if (entry.IsBare && asked.Count == 0)
-                {
-                    var some = Enumerable
-                        .Range(0, Math.Min(shared.Cut is null ? CollectionsAtOnce : 1, unasked.Count))
-                        .Select(_ => unasked.Dequeue());
-                    await BeatAsync(cancellationToken);
-                    asked = new(await Task.WhenAll(some.Select(each => ReadPartAsync(each, null, cancellationToken))));
-                }
-
                 var slot = _writers[Slot.Of(entry.Key).Index - _first]!;
                 if (entry.IsBare)
                 {
-                    await AddCollectionAsync(slot, entry, asked.Dequeue(), cancellationToken);
+                    await AddCollectionAsync(slot, entry, cancellationToken);
                 }
                 else
                 {
@@ -186,15 +133,9 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
                 }
             }
 
-            var finished = page.Slots.SkipLast(page.Next is null ? 0 : 1).Select(static state => state.Slot).ToList();
-            foreach (var slot in await _snapshots.EndAsync(finished, cancellationToken))
+            foreach (var finished in page.Slots.SkipLast(page.Next is null ? 0 : 1))
             {
-                _writers[slot - _first]!.MayBeTorn = false;
-            }
-
-            foreach (var slot in finished)
-            {
-                await _writers[slot - _first]!.CutAsync(cancellationToken);
+                await _writers[finished.Slot - _first]!.CutAsync(cancellationToken);
             }
 
             await BeatAsync(cancellationToken);
@@ -204,12 +145,12 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
     private async Task BeatAsync(CancellationToken cancellationToken)
     {
         await shared.BeatAsync(cancellationToken);
-        await (shared.Cut?.KeepAsync(cancellationToken) ?? _snapshots.KeepAsync(cancellationToken));
+        await shared.Cut.KeepAsync(cancellationToken);
     }
 
-    private async ValueTask AddCollectionAsync(SlotWriter slot, BackupEntry entry, PartPage page, CancellationToken cancellationToken)
+    private async ValueTask AddCollectionAsync(SlotWriter slot, BackupEntry entry, CancellationToken cancellationToken)
     {
-        NotePage(slot, entry, page);
+        var page = await ReadPartAsync(slot, entry, after: null, cancellationToken);
         if (page.Entries is not [{ Part: { } first }])
         {
             slot.Forget(); // the records that were read have a collection, and this backup has none
@@ -229,12 +170,10 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
                 break;
             }
 
-            await BeatAsync(cancellationToken);
-            page = await ReadPartAsync(entry, page.Next, cancellationToken);
-            NotePage(slot, entry, page);
+            page = await ReadPartAsync(slot, entry, page.Next, cancellationToken);
             if (page.Entries is not [{ Part: { } next }] || next.Type != first.Type)
             {
-                slot.Doubt ??= "a collection was deleted while it was read";
+                slot.Doubt ??= "a collection could not be read to its end";
                 break;
             }
         }
@@ -242,34 +181,24 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
         await slot.AddAsync(parts.Last(), cancellationToken);
     }
 
-    private void NotePage(SlotWriter slot, BackupEntry entry, PartPage page)
+    private async Task<PartPage> ReadPartAsync(SlotWriter slot, BackupEntry entry, string? after, CancellationToken cancellationToken)
     {
+        var query = new PartQuery(entry.Key.Span.ToArray(), after) { Cut = shared.Cut.Cut };
+        PartPage page;
+        do
+        {
+            await BeatAsync(cancellationToken);
+            page = await shared.Cluster.AskAsync(its => its.ReadPartAsync(query, cancellationToken), cancellationToken);
+        } while (page.IsLoading);
+
         slot.Doubt ??= page.Doubt;
         if (page.HasLostSnapshot)
         {
             slot.Forget(); // the hash may count a record that only the lost snapshot had
-            _snapshots.NoteLost(Slot.Of(entry.Key).Index);
-            shared.Cut?.HasLostSnapshot = true;
+            shared.Cut.HasLostSnapshot = true;
         }
-    }
 
-    private async Task<PartPage> ReadPartAsync(BackupEntry entry, string? after, CancellationToken cancellationToken)
-    {
-        var query = new PartQuery(entry.Key.Span.ToArray(), after)
-        {
-            Snapshot = _snapshots.IdOf(Slot.Of(entry.Key).Index),
-            Cut = shared.Cut?.Cut,
-        };
-        while (true)
-        {
-            var page = await shared.Cluster.AskAsync(its => its.ReadPartAsync(query, cancellationToken), cancellationToken);
-            if (!page.IsLoading)
-            {
-                return page;
-            }
-
-            await BeatAsync(cancellationToken);
-        }
+        return page;
     }
 
     /// <summary>The parts of a run that its rows share.</summary>
@@ -279,7 +208,7 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
     /// <param name="Terms">The hash of the prefix and the policies.</param>
     /// <param name="Stored">The length of each file of a pack that is there, and is not known to be damaged.</param>
     /// <param name="BeatAsync">The function that says at the place that the run goes on.</param>
-    /// <param name="Cut">The cut that the rows are read from; null in a cluster with ballots.</param>
+    /// <param name="Cut">The cut that the rows are read from.</param>
     public sealed record Shared(
         RetryingCluster Cluster,
         Archive Archive,
@@ -287,28 +216,10 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
         string Terms,
         Dictionary<string, long> Stored,
         Func<CancellationToken, Task> BeatAsync,
-        RunCut? Cut
+        RunCut Cut
     )
     {
-        private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
-
-        private int _pauses;
-
         /// <summary>True if a pack of an earlier backup is there.</summary>
         public bool Has(Pack pack) => Stored.GetValueOrDefault(Archive.PackFile(pack.Name)) == pack.Bytes;
-
-        /// <summary>
-        /// Waits before slots in doubt are read again. Returns false once all rows together have waited for the run's timeout.
-        /// </summary>
-        public async Task<bool> WaitAsync(CancellationToken cancellationToken)
-        {
-            if (Interlocked.Increment(ref _pauses) * Pause > Cluster.WaitTimeout)
-            {
-                return false;
-            }
-
-            await Task.Delay(Pause, Cluster.Time, cancellationToken);
-            return true;
-        }
     }
 }

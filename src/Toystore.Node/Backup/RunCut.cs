@@ -13,12 +13,12 @@ internal sealed class RunCut(RetryingCluster cluster, BackupCut cut)
     /// <summary>True once a read has missed a member that had taken its snapshots.</summary>
     public bool HasLostSnapshot { get; set; }
 
-    /// <summary>Takes a cut. Returns null in a cluster with ballots, whose slots have snapshots of their own.</summary>
-    public static async Task<RunCut?> TakeAsync(RetryingCluster cluster, CancellationToken cancellationToken)
+    /// <summary>Takes a cut.</summary>
+    public static async Task<RunCut> TakeAsync(RetryingCluster cluster, CancellationToken cancellationToken)
     {
-        var order = new SnapshotOrder(SnapshotStep.Begin, []);
+        var order = new SnapshotOrder(SnapshotStep.Begin);
         var answer = await cluster.AskAsync(its => its.SnapshotAsync(order, cancellationToken), cancellationToken);
-        return answer.Cut is { } cut ? new RunCut(cluster, cut) : null;
+        return new RunCut(cluster, answer.Cut ?? throw new BackupException("The node has taken no cut. It may run an older release."));
     }
 
     /// <summary>Keeps the snapshots from expiring at members that no read has asked lately. Call it between any two reads.</summary>
@@ -35,5 +35,5 @@ internal sealed class RunCut(RetryingCluster cluster, BackupCut cut)
     public Task EndAsync(CancellationToken cancellationToken) => TellAsync(SnapshotStep.End, cancellationToken);
 
     private Task<SnapshotAnswer> TellAsync(SnapshotStep step, CancellationToken cancellationToken) =>
-        cluster.AskAsync(its => its.SnapshotAsync(new SnapshotOrder(step, []) { Cut = cut }, cancellationToken), cancellationToken);
+        cluster.AskAsync(its => its.SnapshotAsync(new SnapshotOrder(step, cut), cancellationToken), cancellationToken);
 }

@@ -1,21 +1,18 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
-using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
-using Toystore.Node.Rounds;
-using Toystore.Node.Routing;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Backup;
 
 /// <summary>
-/// Reads slots for a backup: a quorum read of many keys at once, from all members. The members are asked for their hints first, and for
-/// their own copies afterwards. A hint is dropped only after owners have it, so in this order a write that is being delivered is seen in at
-/// least one of the two places. With regions, only the members of the groups that serve the prefix are asked: the voters and this node's
-/// region, or only that region for a local prefix (regions.md, rule 15).
+/// Lists the present keys of slots for a restore: a quorum read of many keys at once, from all members. The members are asked for their
+/// hints first, and for their own copies afterwards. A hint is dropped only after owners have it, so in this order a write that is being
+/// delivered is seen in at least one of the two places. With regions, only the members of the groups that serve the prefix are asked: the
+/// voters and this node's region, or only that region for a local prefix (regions.md, rule 15).
 /// </summary>
 internal sealed class SlotSurvey(
     CurrentCluster current,
@@ -23,8 +20,7 @@ internal sealed class SlotSurvey(
     TopologyLearner learner,
     TimeProvider time,
     LocalSlots local,
-    CommandRouter commands,
-    IWays? ways
+    IWays ways
 )
 {
     private const int BytesOfAllMax = 8 << 20;
@@ -37,8 +33,13 @@ internal sealed class SlotSurvey(
     /// <exception cref="BackupException">The question is invalid, or the members do not settle on one topology in time.</exception>
     public async Task<SlotPage> ReadAsync(SlotQuery query, double bytes, CancellationToken cancellationToken)
     {
+        if (query.Detail != SlotDetail.Keys)
+        {
+            throw new BackupException("A backup has to name the cut that it reads. Use the `toystore` of the nodes' release.");
+        }
+
         // Without the log, the keys that it has not written behind are missing. A restore then leaves them alone.
-        if (ways is not null && query.After is null && !current.Now.IsLocal(query.Prefix))
+        if (query.After is null && !current.Now.IsLocal(query.Prefix))
         {
             await ways.TryFlushAsync(FlushScope.All, Deadline.After(WaitTimeout, time));
         }
@@ -64,32 +65,11 @@ internal sealed class SlotSurvey(
             {
                 await Task.Yield(); // leaves the thread that has read the last answer to its sockets
                 var answers = members.Select((member, index) => new MemberAnswer(member, hints[index], copies[index]));
-                var fold = new SurveyFold(cluster, request, [.. answers], UnixTime.From(time.GetUtcNow()));
-                return fold.ToPage(await ReadImagesAsync(query, request, fold.End));
+                return new SurveyFold(cluster, request, [.. answers], UnixTime.From(time.GetUtcNow())).ToPage();
             }
         }
 
         throw new BackupException("The topology of the cluster changes faster than its slots can be read.") { IsTransient = true };
-    }
-
-    // Reads the snapshots' images: the earlier states of keys that have changed since a snapshot began. The leader makes an image before it
-    // stores a change, so every change that the members have reported has its image by now.
-    private async Task<SlotImages[]> ReadImagesAsync(SlotQuery query, PeerRequest.ScanSlots request, StorePosition? end)
-    {
-        var reached = (query.Snapshots ?? [])
-            .Where(each => each is not null && query.Slots.Contains(each.Slot) && each.Slot <= (end?.Slot.Index ?? int.MaxValue))
-            .DistinctBy(static each => each.Slot)
-            .ToList();
-        var bytesMax = Math.Max(BytesOfOneMin, request.BytesMax / Math.Max(1, reached.Count));
-        return await Task.WhenAll(
-            reached.Select(async snapshot =>
-            {
-                var slot = new Slot((ushort)snapshot.Slot);
-                var after = request.After is { } key && Slot.Of(key) == slot ? request.After : null;
-                var job = SnapshotJobs.ToReadRecords(snapshot.Id, after, end?.Slot == slot ? end.Value.Key : default(Key?), bytesMax);
-                return new SlotImages(snapshot, SnapshotJobs.RecordsOf(await commands.UseSnapshotAsync(slot, job)));
-            })
-        );
     }
 
     /// <summary>Returns the first request to each of some members, which together send about so many bytes.</summary>

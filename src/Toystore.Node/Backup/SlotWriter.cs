@@ -22,14 +22,6 @@ internal sealed class SlotWriter(int index, PackWriter packs)
     /// <summary>The reason why acknowledged writes may be missing; null if none are.</summary>
     public string? Doubt { get; set; }
 
-    /// <summary>
-    /// True until the keys are known to have been read at one moment. A torn slot may contain only part of a transaction.
-    /// </summary>
-    public bool MayBeTorn { get; set; }
-
-    /// <summary>The reason why the slot is incomplete; null if it is not.</summary>
-    public string? Problem => Doubt ?? (MayBeTorn ? "it changed while it was read, and its leader could not keep a snapshot" : null);
-
     /// <summary>True if no owner that knows the slot has answered for a part of it.</summary>
     public bool IsUnread { get; private set; }
 
@@ -40,9 +32,6 @@ internal sealed class SlotWriter(int index, PackWriter packs)
         Doubt ??= state.Doubt;
         IsUnread = IsUnread || state.IsUnread;
     }
-
-    /// <summary>True if a later read has found the same records, so that the slot has not changed in between.</summary>
-    public bool IsConfirmedBy(SlotWriter later) => Doubt is null && later.Doubt is null && _hash is not null && _hash == later._hash;
 
     /// <summary>Drops the slot's hash, so that the next backup reads the slot again whatever its Merkle root is.</summary>
     public void Forget() => _hash = null;
@@ -82,7 +71,7 @@ internal sealed class SlotWriter(int index, PackWriter packs)
     /// <summary>
     /// Returns the slot. It gets a hash only if the backup has all of its records, and no acknowledged write may be missing.
     /// </summary>
-    public BackupSlot ToSlot(bool hasAllRecords) => new(hasAllRecords && Problem is null ? _hash : null, _keys, [.. _chunks]);
+    public BackupSlot ToSlot(bool hasAllRecords) => new(hasAllRecords && Doubt is null ? _hash : null, _keys, [.. _chunks]);
 }
 
 /// <summary>Cuts the elements of a collection into parts, by the hashes of their names, as <see cref="SlotWriter"/> cuts keys.</summary>

@@ -7,18 +7,14 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Collections;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Rounds;
 
 namespace Toystore.Node.Backup;
 
 /// <summary>The answers of a member about its hints and its copies.</summary>
 internal sealed record MemberAnswer(NodeId Member, PeerReply Hints, PeerReply Copies);
 
-/// <summary>The leader's answer about the snapshot of a slot. <paramref name="Records"/>: null if the snapshot is gone.</summary>
-internal sealed record SlotImages(SlotSnapshot Snapshot, SnapshotRecords? Records);
-
 /// <summary>
-/// Merges the answers of a <see cref="SlotSurvey"/>, and decides which slots are sure to have all acknowledged writes. Any other slot gets
+/// Merges the members' answers about some slots, and decides which slots are sure to have all acknowledged writes. Any other slot gets
 /// a <em>doubt</em>: a sentence that says why writes may be missing.
 /// </summary>
 /// <remarks>
@@ -35,36 +31,28 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
         .. answers.Where(static answer => answer.Copies is not PeerReply.Slots).Select(static answer => answer.Member),
     ];
 
+    // The last key that all members have reached; null if they have read all slots.
+    private readonly StorePosition? _end = answers
+        .SelectMany(static answer => (PeerReply[])[answer.Hints, answer.Copies])
+        .OfType<PeerReply.Slots>()
+        .Min(static page => page.Records.Covered is { } covered ? StorePosition.Of(covered.Key) : (StorePosition?)null);
+
     /// <summary>The list that gets the merged records in the place of entries; null for entries.</summary>
     public List<(Key Key, Container Container)>? Merged { get; init; }
 
-    /// <summary>The last key that all members have reached; null if they have read all slots.</summary>
-    public StorePosition? End { get; } =
-        answers
-            .SelectMany(static answer => (PeerReply[])[answer.Hints, answer.Copies])
-            .OfType<PeerReply.Slots>()
-            .Min(static page => page.Records.Covered is { } covered ? StorePosition.Of(covered.Key) : (StorePosition?)null);
-
-    /// <summary>
-    /// Returns the keys up to the last one that all answers have reached. A key that has changed since its slot's snapshot began is
-    /// returned as it was then, from its image.
-    /// </summary>
-    public SlotPage ToPage(SlotImages[] images)
+    /// <summary>Returns the keys up to the last one that all answers have reached.</summary>
+    public SlotPage ToPage()
     {
-        var end = images
-            .Select(static slot => slot.Records is { IsCut: true } cut ? StorePosition.Of(cut.Images[^1].Key) : (StorePosition?)null)
-            .Append(End)
-            .Min();
         var known = answers
             .SelectMany(
                 static answer => (answer.Copies as PeerReply.Slots)?.Known ?? [],
                 static (answer, slot) => new Knower(answer.Member, slot)
             )
             .ToLookup(static knower => knower.Knows.Slot);
-        var records = RecordsUpTo(end, images);
+        var records = SortedRecords();
         var states = new List<SlotState>();
         var left = CollectionsMarshal.AsSpan(records);
-        foreach (var slot in request.Slots.TakeWhile(slot => end is not { } last || slot.Index <= last.Slot.Index))
+        foreach (var slot in request.Slots.TakeWhile(slot => _end is not { } last || slot.Index <= last.Slot.Index))
         {
             var count = 0;
             while (count < left.Length && left[count].At.Slot == slot)
@@ -72,14 +60,14 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
                 count++;
             }
 
-            states.Add(Fold(slot, [.. known[slot]], left[..count], Array.Find(images, each => each.Snapshot.Slot == slot.Index)));
+            states.Add(Fold(slot, [.. known[slot]], left[..count]));
             left = left[count..];
         }
 
-        return new SlotPage([.. states], end?.Key.Span.ToArray()) { Entries = _entries };
+        return new SlotPage([.. states], _end?.Key.Span.ToArray()) { Entries = _entries };
     }
 
-    private List<Record> RecordsUpTo(StorePosition? end, SlotImages[] images)
+    private List<Record> SortedRecords()
     {
         var records = new List<Record>();
         foreach (var (member, hints, copies) in answers)
@@ -92,18 +80,12 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
             );
         }
 
-        records.AddRange(
-            images
-                .SelectMany(static slot => slot.Records?.Images ?? [])
-                .Where(image => Databases.NameOf(image.Key.Span).StartsWith(request.Prefix.Span))
-                .Select(static image => new Record(StorePosition.Of(image.Key), null, image) { IsImage = true })
-        );
-        records.RemoveAll(record => end?.CompareTo(record.At) < 0);
+        records.RemoveAll(record => _end?.CompareTo(record.At) < 0);
         CollectionsMarshal.AsSpan(records).Sort();
         return records;
     }
 
-    private SlotState Fold(Slot slot, Knower[] knowers, ReadOnlySpan<Record> records, SlotImages? images)
+    private SlotState Fold(Slot slot, Knower[] knowers, ReadOnlySpan<Record> records)
     {
         var (quorums, lacking) = _views
             .Select(view => (Quorums: view.Ring.QuorumsOf(slot), Lacking: LackingIn(view.Ring, slot, knowers)))
@@ -116,70 +98,36 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
             doubt ??= "the leader was out of reach, or no owner had its last writes";
         }
 
-        // Collections are read from the voters, unless the prefix is local and has none.
-        var ring = _views[0].Ring;
-        var voters = Array.FindAll(knowers, knower => ring.IsOwner(slot, knower.Owner));
-        var strictWrites = ring.QuorumsOf(slot).Strict.Writes;
-
-        // True if an acknowledged write may be at fewer owners than a strict quorum. Either W is smaller than that quorum, or a
-        // member that does not answer may have stood in for an owner.
-        var mayHaveFewOwners = ring.QuorumsOf(slot).Writes < strictWrites || SilentIn(ring, slot).Except(ring.Owners(slot).ToArray()).Any();
         if (request.Detail == SlotDetail.Hashes)
         {
             var roots = knowers.Select(static knower => knower.Knows.Root).Distinct().ToList();
-            return new SlotState(
-                slot.Index,
-                roots.Count == 1 && records.IsEmpty && doubt is null ? roots[0] : null,
-                doubt,
-                knowers.Length == 0
-            )
-            {
-                MayMissWrites = mayHaveFewOwners || !records.IsEmpty,
-            };
+            var root = roots.Count == 1 && records.IsEmpty && doubt is null ? roots[0] : null;
+            return new SlotState(slot.Index, root, doubt, knowers.Length == 0);
         }
 
-        ulong? hash = 0;
+        ulong hash = 0;
         while (!records.IsEmpty)
         {
-            // The records are sorted by key. Each pass takes those of one key, of which the image, if there is one, is the last.
+            // The records are sorted by key, and each pass takes those of one key.
             var count = 1;
             while (count < records.Length && records[count].At.Key == records[0].At.Key)
             {
                 count++;
             }
 
-            var image = records[count - 1].IsImage ? records[count - 1].Held.Container : null;
-            var copies = records[..(image is null ? count : count - 1)];
+            var copies = records[..count];
             var (merged, damaged) = Merge(knowers, copies);
-            var mayBeMissed =
-                request.Cut == 0 && image is null && IsOfCollection(copies) && HoldersOf(voters, copies, merged) < strictWrites;
-
-            // Drop the hash if the backup may lack this version of the record. Otherwise later backups would skip the slot as soon as all
-            // owners have that version.
-            hash = mayBeMissed || image is not null ? null : hash ^ VersionsHash.Of(records[0].At.Hash, merged).Value;
-
-            // A slot keeps its first doubt.
-            if (doubt is null)
+            hash ^= VersionsHash.Of(records[0].At.Hash, merged).Value;
+            if (lacking.Length + damaged >= quorums.Writes || (needsLog && damaged > 0 && !IsSoundAtAny(current, copies)))
             {
-                if (lacking.Length + damaged >= quorums.Writes || (needsLog && damaged > 0 && !IsSoundAtAny(current, copies)))
-                {
-                    doubt = "a record is damaged, and too few other members have answered";
-                }
-                else if (mayBeMissed && (mayHaveFewOwners || IsHinted(copies)))
-                {
-                    doubt = "writes of a collection have not reached enough owners";
-                }
-                else if (image is not null && images!.Snapshot.MayMissWrites && HasUnseenWrite(slot, merged, image, images.Records!.Leader))
-                {
-                    doubt = "the slot's leader has not seen all writes of a key that it has changed";
-                }
+                doubt ??= "a record is damaged, and too few other members have answered";
             }
 
-            AddEntry(records[0].At.Key, image ?? merged);
+            AddEntry(records[0].At.Key, merged);
             records = records[count..];
         }
 
-        return new SlotState(slot.Index, hash, doubt, knowers.Length == 0) { HasLostSnapshot = images is { Records: null } };
+        return new SlotState(slot.Index, hash, doubt, knowers.Length == 0);
     }
 
     private NodeId[] LackingIn(Ring ring, Slot slot, Knower[] knowers) =>
@@ -188,15 +136,6 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
     // An owner in another group has not counted towards any write of this one.
     private IEnumerable<NodeId> SilentIn(Ring ring, Slot slot) =>
         _silent.Where(member => ring.IsOwner(slot, member) || ring.IsStandIn(slot, member));
-
-    // True if a key has a write that is neither in its image nor the leader's own. It may have been acknowledged before the snapshot.
-    private bool HasUnseenWrite(Slot slot, Container merged, Container image, ActorId leader)
-    {
-        var isOwner = cluster.Ring.Owners(slot).Contains(leader.Node);
-        return Array.Exists(merged.Context.Entries.ToArray(), dot =>
-            !image.Context.Covers(dot) && dot.Actor != DotMint.VotedActorOf(leader) && !(isOwner && dot.Actor == leader)
-        );
-    }
 
     // An owner with all of the slot's data proves that any write below its floor that it lacks was replaced or deleted, even if an old hint
     // still has that write.
@@ -246,41 +185,6 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
         return isSound;
     }
 
-    private static bool IsOfCollection(ReadOnlySpan<Record> copies)
-    {
-        var isOfCollection = ElementKeys.Has(copies[0].At.Key.Span);
-        foreach (var copy in copies)
-        {
-            isOfCollection |= copy.Held.Container.Has(ValueKind.Collection);
-        }
-
-        return isOfCollection;
-    }
-
-    // Counts the owners that have the merged version. A collection is read afterwards from a strict quorum, which may miss a version that
-    // only a few owners hold.
-    private static int HoldersOf(Knower[] knowers, ReadOnlySpan<Record> copies, Container merged)
-    {
-        var holders = 0;
-        foreach (var knower in knowers)
-        {
-            holders += ContainerOf(knower, copies)?.Digest == merged.Digest ? 1 : 0;
-        }
-
-        return holders;
-    }
-
-    private static bool IsHinted(ReadOnlySpan<Record> copies)
-    {
-        var isHinted = false;
-        foreach (var copy in copies)
-        {
-            isHinted |= copy.Owner is null;
-        }
-
-        return isHinted;
-    }
-
     private void AddEntry(Key key, Container merged)
     {
         Merged?.Add((key, merged));
@@ -291,7 +195,7 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
         }
 
         // Most collections are small, and need no second read.
-        if (request is { Cut: not 0, Detail: SlotDetail.Values } && CollectionHead.Of(merged, now) is { HasRecords: false })
+        if (request.Detail == SlotDetail.Values && CollectionHead.Of(merged, now) is { HasRecords: false })
         {
             _entries.AddRange(CutCollection.EntryOf(key, merged, now) is { } entry ? [entry] : []);
             return;
@@ -307,11 +211,9 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
     // An owner that "knows" a slot: it has all of the slot's data.
     private readonly record struct Knower(NodeId Owner, KnownSlot Knows);
 
-    // Owner: null for a hint or an image. The image of a key comes after its other records.
+    // Owner: null for a hint.
     private readonly record struct Record(StorePosition At, NodeId? Owner, HeldKey Held) : IComparable<Record>
     {
-        public bool IsImage { get; init; }
-
-        public int CompareTo(Record other) => At.CompareTo(other.At) is not 0 and var order ? order : IsImage.CompareTo(other.IsImage);
+        public int CompareTo(Record other) => At.CompareTo(other.At);
     }
 }

@@ -26,6 +26,7 @@ internal sealed class OutsideDelivery(
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan AfterFailure = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan AfterUnreadable = TimeSpan.FromSeconds(5);
 
     public override void Start()
     {
@@ -77,12 +78,7 @@ internal sealed class OutsideDelivery(
             var end = next;
             for (var bytes = 0L; end < listed.Count && records.Count < RecordsAtOnce && bytes < BytesAtOnce; end++)
             {
-                // A version is listed before the disk has it.
-                var key = listed[end].Key;
-                var held = replica.IsBeingWritten(StoreKey.Data(key))
-                    ? default(HeldContainer?)
-                    : await replica.ReadRecordAsync(key, Stopping);
-                if (held is { Trouble: not RecordTrouble.Unreadable, Container: var container })
+                if (await TryReadAsync(listed[end]) is { } container)
                 {
                     records.Add((listed[end], container));
                     bytes += ContainerCodec.SizeOf(container);
@@ -106,5 +102,19 @@ internal sealed class OutsideDelivery(
         }
 
         return true;
+    }
+
+    private async ValueTask<Container?> TryReadAsync(OutsideVersions.Unlogged record)
+    {
+        // A version is listed before the disk has it.
+        if (replica.IsBeingWritten(StoreKey.Data(record.Key)) || record.UnreadableUntil?.HasPassed(time) == false)
+        {
+            return null;
+        }
+
+        var held = await replica.ReadRecordAsync(record.Key, Stopping);
+        var isUnreadable = held.Trouble == RecordTrouble.Unreadable;
+        record.UnreadableUntil = isUnreadable ? Deadline.After(AfterUnreadable, time) : null;
+        return isUnreadable ? null : held.Container;
     }
 }

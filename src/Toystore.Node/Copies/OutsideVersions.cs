@@ -3,6 +3,7 @@ using Toystore.Core.Logs;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Copies;
@@ -218,12 +219,17 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
     }
 
     /// <summary>Returns the slots in which the log may lack a version up to a mark, so that their floors must not reach it.</summary>
-    public SlotSet SlotsUpTo(HybridTime mark)
+    public SlotSet SlotsUpTo(HybridTime mark) => SlotsWith(record => record.Lowest <= mark);
+
+    /// <summary>Returns the slots in which the log may lack a version that the disk can read.</summary>
+    public SlotSet SlotsToDeliver() => SlotsWith(static record => record.UnreadableUntil is null);
+
+    private SlotSet SlotsWith(Func<Unlogged, bool> counts)
     {
         lock (_lock)
         {
             var slots = new SlotSet(SlotSet.All().Slots().Where(slot => !store.Trees.IsReady(slot))).Union(_overflowed);
-            foreach (var record in _records.Values.Where(record => record.Lowest <= mark))
+            foreach (var record in _records.Values.Where(counts))
             {
                 slots.Add(Slot.Of(record.Key));
             }
@@ -238,5 +244,9 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
     /// <param name="Key">The key of the record.</param>
     /// <param name="Dots">The versions.</param>
     /// <param name="Lowest">The reading of the earliest.</param>
-    internal sealed record Unlogged(Key Key, VersionVector Dots, HybridTime Lowest);
+    internal sealed record Unlogged(Key Key, VersionVector Dots, HybridTime Lowest)
+    {
+        /// <summary>The time of the next try to read the record; null unless the last one has failed.</summary>
+        public Deadline? UnreadableUntil { get; set; }
+    }
 }

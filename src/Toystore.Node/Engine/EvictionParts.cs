@@ -22,7 +22,7 @@ internal sealed class EvictionParts
             Survey,
             fields,
             jobs.Commands,
-            requests.Router.Ways,
+            requests.Router.Ways!,
             basis.Seams.Log
         );
         parts.Replica.Applied += Caches.NoteApplied;

@@ -24,7 +24,7 @@ internal sealed class Evictor(
     CacheSurvey survey,
     ExpiredFields fields,
     ICommandRunner commands,
-    IWays? ways,
+    IWays ways,
     ILogger logger
 ) : BackgroundLoop
 {
@@ -208,10 +208,7 @@ internal sealed class Evictor(
     // without the log too, since writes then go straight to the copies.
     private async Task FlushAsync(CacheSet set, long[] measured)
     {
-        if (
-            ways is not null
-            && (Array.Exists(measured, static bytes => bytes > 0) || Array.Exists(set.All, static cache => cache.Excess > 0))
-        )
+        if (Array.Exists(measured, static bytes => bytes > 0) || Array.Exists(set.All, static cache => cache.Excess > 0))
         {
             await ways.TryFlushAsync(FlushScope.Caches, Deadline.After(limits.Timeout, time));
         }

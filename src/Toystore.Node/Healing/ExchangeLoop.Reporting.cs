@@ -87,16 +87,7 @@ internal sealed partial class ExchangeLoop
             }
         }
 
-        if (!round.IsComplete)
-        {
-            return;
-        }
-
-        if (Barrier is null)
-        {
-            await CompleteAsync(round);
-        }
-        else
+        if (round.IsComplete)
         {
             _passing = (round, Barrier(Stopping));
         }
@@ -109,14 +100,9 @@ internal sealed partial class ExchangeLoop
         {
             _passing = null;
             round.BehindLog = await passing;
-            await CompleteAsync(round);
+            repair.Complete(round);
+            await RaiseAloneAsync();
         }
-    }
-
-    private async Task CompleteAsync(ReportRound round)
-    {
-        repair.Complete(round);
-        await RaiseAloneAsync();
     }
 
     // Raises the floors of the slots that only this node owns. Exchanges raise those of the shared slots.

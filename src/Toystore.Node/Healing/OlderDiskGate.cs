@@ -15,7 +15,7 @@ namespace Toystore.Node.Healing;
 /// </summary>
 /// <remarks>
 /// Only other members can tell that a disk is an older copy, and they may be down when its node starts. The node serves anyway, and greets
-/// each of them at their first contact. Reads and votes between the two wait for that round trip. The member's requests wait before they
+/// each of them at their first contact. Reads between the two wait for that round trip. The member's requests wait before they
 /// are answered, and its replies wait before they are counted together with this node's own copy.
 /// <para>
 /// A member may be unable to answer the greeting, because its disk hangs or the link works only one way. After a short wait, the answer of
@@ -60,7 +60,7 @@ internal sealed class OlderDiskGate(
     private static bool ReliesOnDisk(PeerRequest request) =>
         request switch
         {
-            PeerRequest.Votes or PeerRequest.HoldKey or PeerRequest.OfCut => true,
+            PeerRequest.OfCut => true,
             PeerRequest.ReadContainer or PeerRequest.ReadDigest or PeerRequest.ReadValue or PeerRequest.ReadLast => true,
             PeerRequest.ScanElements or PeerRequest.ScanKeys or PeerRequest.ScanNames or PeerRequest.ScanSlots => true,
             PeerRequest.Many many => many.Each.Any(ReliesOnDisk),
@@ -233,7 +233,7 @@ internal sealed class OlderDiskGate(
         private static async ValueTask<PeerReply> MarkUnverifiedAsync(ValueTask<PeerReply> answering)
         {
             var reply = await answering;
-            return reply is PeerReply.OfCopy or PeerReply.Many or PeerReply.Votes or PeerReply.Keys
+            return reply is PeerReply.OfCopy or PeerReply.Many or PeerReply.Keys
                 ? reply with
                 {
                     IsUnverified = true,

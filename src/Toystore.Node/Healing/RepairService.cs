@@ -74,14 +74,11 @@ internal sealed class RepairService
     /// <summary>The data that this node still has of slots that it does not own.</summary>
     public FormerCopies? Former { get; set; }
 
-    /// <summary>The votes of this node.</summary>
-    public required VoteLog Votes { get; init; }
+    /// <summary>The copies' positions in the log.</summary>
+    public required Positions Positions { get; init; }
 
-    /// <summary>The copies' positions in the cluster's log; null if it has none.</summary>
-    public Positions? Positions { get; init; }
-
-    /// <summary>The versions that the cluster's log may lack; null if it has none.</summary>
-    public OutsideVersions? Outside { get; init; }
+    /// <summary>The versions that the log may lack.</summary>
+    public required OutsideVersions Outside { get; init; }
 
     /// <summary>The comparison of this node's disk after a restart.</summary>
     public required DiskCheck Check { get; init; }
@@ -160,11 +157,8 @@ internal sealed class RepairService
 
         var stamp = await _marks.RestampAsync();
 
-        // Votes count as hints, and so do those that are missing (docs/protocols/atomic.md, rule 9). They are looked at before the sync,
-        // since a vote that is dropped meanwhile may have records that the sync misses.
-        var slots = Votes.SlotsBelow(_marks.Mark);
-        slots.UnionWith(_known.Missing.All);
-        slots.UnionWith(Outside?.SlotsUpTo(_marks.Mark) ?? new SlotSet());
+        // Versions that the log may lack count as hints (docs/protocols/writing-behind.md, rule 35).
+        var slots = Outside.SlotsUpTo(_marks.Mark);
         if (!await StoreBarrier.PassAsync(_store) || _hints.SlotsWithHints() is not { } held)
         {
             return null;
@@ -240,7 +234,7 @@ internal sealed class RepairService
 
             var knowing = _known.KnownOf(slots).Except(_floors.Lost);
             var terms = _rounds.TermsFor(slots, _floors.All, knowing) with { RefillRestarts = _known.Restarts };
-            return Positions?.AddTo(terms) ?? terms;
+            return Positions.AddTo(terms);
         }
     }
 
@@ -266,7 +260,7 @@ internal sealed class RepairService
     public SlotSet StoodSince(ExchangeTerms mine, SlotSet settled)
     {
         var stood = settled.Except(_floors.All.Within(settled).Differing(mine.Floors.Within(settled)));
-        return Positions?.IntactSince(mine.PositionLosses, stood) ?? stood;
+        return Positions.IntactSince(mine.PositionLosses, stood);
     }
 
     /// <summary>
@@ -309,7 +303,7 @@ internal sealed class RepairService
             floors = _rounds.FloorsOf(settled);
         }
 
-        Positions?.NoteMerged(mine, theirs, settled.Intersect(stood));
+        Positions.NoteMerged(mine, theirs, settled.Intersect(stood));
         floors.Raise(theirs.FloorsToAdopt.Within(settled));
         var risen = floors.Above(_floors.All);
         var (refilled, damaged) = _known.Merged(
@@ -335,7 +329,7 @@ internal sealed class RepairService
         if (refilled.Count > 0)
         {
             // The disk may still have the positions from before the loss, which would count again once the slots are known.
-            isRaised = isRaised && (Positions is null || await Positions.SaveAsync() is not null);
+            isRaised = isRaised && await Positions.SaveAsync() is not null;
             await _known.KnowAsync(refilled, isRaised ? await _reader.CompleteAsync(damaged) : [], isRaised);
         }
 

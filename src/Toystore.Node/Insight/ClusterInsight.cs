@@ -13,7 +13,7 @@ namespace Toystore.Node.Insight;
 /// <summary>
 /// Gathers the slow, hot and big keys of all members. Each method takes the user whose keys are shown, or null for all keys.
 /// </summary>
-internal sealed class ClusterInsight(CurrentCluster current, IPeers peers, TimeProvider time, LocalInsight local, IWays? ways)
+internal sealed class ClusterInsight(CurrentCluster current, IPeers peers, TimeProvider time, LocalInsight local, IWays ways)
 {
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan PageTimeout = TimeSpan.FromSeconds(10);
@@ -47,11 +47,7 @@ internal sealed class ClusterInsight(CurrentCluster current, IPeers peers, TimeP
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        if (ways is not null)
-        {
-            await ways.TryFlushAsync(FlushScope.All, Deadline.After(AnswerTimeout, time)); // the scan reads the copies
-        }
-
+        await ways.TryFlushAsync(FlushScope.All, Deadline.After(AnswerTimeout, time)); // the scan reads the copies
         var scan = new SizeScan(prefix);
         var nextReport = Deadline.After(TimeSpan.Zero, time);
         while (scan.Next(current.Now.Local.Ring) is var (owner, query))

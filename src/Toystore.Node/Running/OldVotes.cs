@@ -30,8 +30,9 @@ internal sealed class OldVotes(
     /// <summary>Returns a page of the votes, but only once the log has all versions of this node's copies.</summary>
     public async Task<OwnerAnswer> ReadAsync(StoreKey? after)
     {
-        var unreadable = trees.Unreadable; // nothing repairs these before the log is open
-        if (outside.SlotsUpTo(new HybridTime(ulong.MaxValue)).Except(unreadable).Count > 0)
+        // Nothing repairs a block or a record before the log is open, so the other owners have to answer for its slot.
+        var unreadable = trees.Unreadable.Union(outside.SlotsUpTo(new HybridTime(ulong.MaxValue)));
+        if (outside.SlotsToDeliver().Except(trees.Unreadable).Count > 0)
         {
             return OwnerAnswer.Unable.Instance;
         }

@@ -83,8 +83,8 @@ internal sealed partial class Feed : IBackgroundJob
         Keys = NewKeys();
     }
 
-    /// <summary>The way to the log's leader; null if the cluster has no log.</summary>
-    public IWays? Ways { get; set; }
+    /// <summary>The way to the log's leader. Set before the node starts, since the log uses the feed too.</summary>
+    public IWays Ways { get; set; } = null!;
 
     /// <summary>The lock that guards the feed, its keys and its streams, and the state of its listeners.</summary>
     public Lock Lock { get; } = new();
@@ -132,8 +132,7 @@ internal sealed partial class Feed : IBackgroundJob
     /// Has the log's writes brought to the copies. Returns false if that takes too long. Call it before a listener to global keys is added,
     /// to which those writes would otherwise look like changes.
     /// </summary>
-    public async ValueTask<bool> TryFlushAsync() =>
-        Ways is null || await Ways.TryFlushAsync(FlushScope.All, Deadline.After(_limits.Timeout / 4, _time));
+    public ValueTask<bool> TryFlushAsync() => Ways.TryFlushAsync(FlushScope.All, Deadline.After(_limits.Timeout / 4, _time));
 
     /// <summary>
     /// Adds a listener. The task completes when each member that serves it has confirmed its prefix or has failed to answer, and has to be
@@ -229,7 +228,7 @@ internal sealed partial class Feed : IBackgroundJob
         }
 
         var cluster = _current.Now.For(key);
-        if (cluster.IsLogged(key) && await Ways!.ReadLoggedAsync(key, Deadline.After(ReadTimeout, _time)) is { } logged)
+        if (cluster.IsLogged(key) && await Ways.ReadLoggedAsync(key, Deadline.After(ReadTimeout, _time)) is { } logged)
         {
             return logged.ForWatches();
         }

@@ -38,7 +38,7 @@ internal sealed class GuardedBackup(BackupParts backup, Caller caller) : ICluste
     /// <inheritdoc/>
     public async Task<SlotPage> ReadSlotsAsync(SlotQuery query, CancellationToken cancellationToken)
     {
-        var isForRestore = query is { Detail: SlotDetail.Keys, Snapshots: null, Cut: null } && caller.Permit?.May(Restore) == true;
+        var isForRestore = query is { Detail: SlotDetail.Keys, Cut: null } && caller.Permit?.May(Restore) == true;
         if (isForRestore)
         {
             await RequireAsync(Restore, KeyUse.Both, "a restore");

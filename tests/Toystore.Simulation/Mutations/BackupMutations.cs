@@ -5,7 +5,7 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes of backups and restores. They are hunted where these run.</summary>
 internal static class BackupMutations
 {
-    private const string Local = "src/Toystore.Node/Backup/LocalSlots.cs";
+    private const string Cuts = "src/Toystore.Node/Backup/HeldCuts.cs";
     private const string Fold = "src/Toystore.Node/Backup/SurveyFold.cs";
     private const string Restorer = "src/Toystore.Node/Backup/KeyRestorer.cs";
 
@@ -16,7 +16,7 @@ internal static class BackupMutations
             new(
                 "backup-reads-no-hints",
                 "A backup reads what owners have, and not what stand-ins keep for them.",
-                new Edit(Local, "hintStore.Tallies()", "hintStore.Tallies().Where(_ => !IsPlanted)")
+                new Edit(Cuts, "hints.Tallies()", "hints.Tallies().Where(_ => !IsPlanted)")
             ),
             new(
                 "whole-with-w-silent",

@@ -17,29 +17,8 @@ internal sealed class BackupConnection(World world, IReadOnlySet<int> used, Chan
 
     public Task<BackupState> BeginBackupAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
 
-    public async Task<SnapshotAnswer> SnapshotAsync(SnapshotOrder order, CancellationToken cancellationToken)
-    {
-        if (order.Snapshots.Length == 0)
-        {
-            return await AskAsync(node => node.SnapshotAsync(order, cancellationToken));
-        }
-
-        var asked = order with { Snapshots = Array.FindAll(order.Snapshots, each => used.Contains(each.Slot)) };
-        var answer = new SnapshotAnswer([], []);
-        if (asked.Snapshots.Length > 0)
-        {
-            answer = await AskAsync(node => node.SnapshotAsync(asked, cancellationToken));
-            world.Trace.Note(
-                "backup",
-                $"{order.Step} snapshots: has those of [{string.Join(" ", answer.Held.Select(static each => each.Slot))}]"
-            );
-        }
-
-        return answer with
-        {
-            Empty = [.. answer.Empty, .. order.Snapshots.Except(asked.Snapshots).Select(static each => each.Slot)],
-        };
-    }
+    public Task<SnapshotAnswer> SnapshotAsync(SnapshotOrder order, CancellationToken cancellationToken) =>
+        AskAsync(node => node.SnapshotAsync(order, cancellationToken));
 
     public async Task<SlotPage> ReadSlotsAsync(SlotQuery query, CancellationToken cancellationToken)
     {

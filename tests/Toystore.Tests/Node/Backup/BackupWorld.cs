@@ -29,17 +29,19 @@ internal sealed class BackupWorld
     public RetryingCluster Patient => new(Node, TimeSpan.FromSeconds(3), Cluster.Time);
 
     public static void Run(Func<BackupWorld, Task> scenario, int members = 1) =>
-        TestCluster.Run((members == 1 ? new ClusterShape(1, 1, 1, 1) : new ClusterShape(members)), async cluster =>
+        TestCluster.Run(members == 1 ? new ClusterShape(1, 1, 1, 1) : new ClusterShape(members), async cluster =>
         {
             await cluster.PassAsync(100);
             await scenario(new BackupWorld(cluster));
         });
 
-    /// <summary>Runs a scenario in a cluster with a log, which the first node leads.</summary>
-    public static void RunWithLog(int members, Func<BackupWorld, Task> scenario) =>
-        LogWorld.Run((members == 1 ? new ClusterShape(1, 1, 1, 1) : new ClusterShape(members)) with { HasLog = true }, cluster =>
-            scenario(new BackupWorld(cluster))
-        );
+    /// <summary>Runs a scenario in a settled cluster, in which no node may log an error.</summary>
+    public static void RunSettled(int members, Func<BackupWorld, Task> scenario) =>
+        LogWorld.Run(members == 1 ? new ClusterShape(1, 1, 1, 1) : new ClusterShape(members), cluster => scenario(new BackupWorld(cluster)));
+
+    /// <summary>Has a node take a cut.</summary>
+    public static async Task<BackupCut> CutAsync(TestCluster cluster, int node) =>
+        (await RunCut.TakeAsync(new RetryingCluster(cluster.Nodes[node].Engine.Backup, TimeSpan.FromSeconds(10), cluster.Time), default)).Cut;
 
     /// <summary>Returns the entries of a backup as text, sorted; the elements of a collection are in one line.</summary>
     public static async Task<List<string>> LinesAsync(Archive archive, BackupManifest backup)

@@ -9,7 +9,7 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Backup;
 
-/// <summary>With a log, a backup is one moment of the whole cluster (docs/protocols/backup.md).</summary>
+/// <summary>A backup is one moment of the whole cluster (docs/protocols/backup.md).</summary>
 public sealed class CutTests
 {
     [Theory]
@@ -17,7 +17,7 @@ public sealed class CutTests
     [InlineData(3, 5)]
     [InlineData(5, 3000)] // element records, and several pages
     public void A_backup_has_the_writes_before_it_and_none_of_those_during_it(int members, int items) =>
-        BackupWorld.RunWithLog(members, async world =>
+        BackupWorld.RunSettled(members, async world =>
         {
             await world.Cluster.ExecAsync(0, $"rpush from {ThreeOwners.Members(items)}", "rpush to x", "set moves 0");
             var backup = await BackUpAsync(world, () => world.Cluster.ExecAsync(0, "lmove from to right left", "incr moves"));
@@ -29,8 +29,25 @@ public sealed class CutTests
         });
 
     [Fact]
+    public void Keys_that_come_and_go_during_a_backup_are_as_they_were_before() => BackupWorld.RunSettled(3, static async world =>
+        {
+            await world.Cluster.ExecAsync(0, "rpush list0 a b", "incr moves");
+            var before = await world.HeldAsync();
+            var renames = 0;
+            var backup = await BackUpAsync(world, () => world.Cluster.ExecAsync(0, $"rename list{renames} list{++renames}", "del moves"));
+            Assert.Equal(before, await BackupWorld.LinesAsync(world.Archive, backup));
+        });
+
+    [Fact]
+    public void Values_are_read_only_from_a_cut() => BackupWorld.Run(static async world =>
+        {
+            var query = new SlotQuery([0], SlotDetail.Values, [], null);
+            Assert.False((await Assert.ThrowsAsync<BackupException>(() => world.Node.ReadSlotsAsync(query, default))).IsTransient);
+        });
+
+    [Fact]
     public void Members_that_take_their_snapshots_at_different_times_show_the_same_transactions() =>
-        BackupWorld.RunWithLog(5, static async world =>
+        BackupWorld.RunSettled(5, static async world =>
         {
             var cluster = world.Cluster;
             for (var member = 1; member < 5; member++)
@@ -50,7 +67,7 @@ public sealed class CutTests
         });
 
     [Fact]
-    public void A_quorum_write_does_not_bring_half_of_a_later_transaction_to_the_copies() => BackupWorld.RunWithLog(3, static async world =>
+    public void A_quorum_write_does_not_bring_half_of_a_later_transaction_to_the_copies() => BackupWorld.RunSettled(3, static async world =>
         {
             var cluster = world.Cluster;
             Assert.IsType<Reply.Bulk>(await cluster.RunAtLeaderAsync(RecordCommands.Pause(7)));
@@ -63,7 +80,7 @@ public sealed class CutTests
         });
 
     [Fact]
-    public void Writes_go_on_while_many_records_wait_for_a_pause() => BackupWorld.RunWithLog(3, static async world =>
+    public void Writes_go_on_while_many_records_wait_for_a_pause() => BackupWorld.RunSettled(3, static async world =>
         {
             var cluster = world.Cluster;
             await cluster.RunAtLeaderAsync(RecordCommands.Pause(7));
@@ -75,11 +92,11 @@ public sealed class CutTests
 
     [Fact]
     public void A_region_that_does_not_vote_backs_up_large_collections() =>
-        LogWorld.Run(ClusterShape.Of(new RegionPlan()) with { HasLog = true }, static async cluster =>
+        LogWorld.Run(ClusterShape.Of(new RegionPlan()), static async cluster =>
         {
             await cluster.AskAsync(0, $"sadd large {ThreeOwners.Members(600)}");
             var patient = new RetryingCluster(cluster.Nodes[cluster.NodesIn("west")[0]].Engine.Backup, TimeSpan.Zero, cluster.Time);
-            var cut = (await RunCut.TakeAsync(patient, default))!.Cut;
+            var cut = (await RunCut.TakeAsync(patient, default)).Cut;
             var page = await patient.AskAsync(
                 its => its.ReadPartAsync(new PartQuery("large"u8.ToArray(), null) { Cut = cut }, default),
                 default
@@ -89,7 +106,7 @@ public sealed class CutTests
         });
 
     [Fact]
-    public void A_leader_that_takes_over_between_two_snapshots_ends_the_cut() => BackupWorld.RunWithLog(5, static async world =>
+    public void A_leader_that_takes_over_between_two_snapshots_ends_the_cut() => BackupWorld.RunSettled(5, static async world =>
         {
             var cluster = world.Cluster;
             var isDelayed = false;
@@ -114,7 +131,7 @@ public sealed class CutTests
         });
 
     [Fact]
-    public void A_backup_whose_owners_restart_takes_another_cut() => BackupWorld.RunWithLog(3, static async world =>
+    public void A_backup_whose_owners_restart_takes_another_cut() => BackupWorld.RunSettled(3, static async world =>
         {
             await OrderAsync(world);
             var reads = 0;
@@ -136,7 +153,7 @@ public sealed class CutTests
         });
 
     [Fact]
-    public void A_resumed_backup_is_the_moment_of_its_resumption() => BackupWorld.RunWithLog(3, static async world =>
+    public void A_resumed_backup_is_the_moment_of_its_resumption() => BackupWorld.RunSettled(3, static async world =>
         {
             await OrderAsync(world);
             var reads = 0;
@@ -150,7 +167,7 @@ public sealed class CutTests
         });
 
     [Fact]
-    public void A_backup_without_the_log_says_that_it_may_lack_writes() => BackupWorld.RunWithLog(3, static async world =>
+    public void A_backup_without_the_log_says_that_it_may_lack_writes() => BackupWorld.RunSettled(3, static async world =>
         {
             await OrderAsync(world);
             world.Cluster.Refuse(static (request, _) => request is PeerRequest.ToVoter or PeerRequest.RunBatch or PeerRequest.ToOwner);
@@ -174,7 +191,7 @@ public sealed class CutTests
 
     [Fact]
     public void A_restore_keeps_a_key_that_only_the_log_has_and_its_own_writes_are_read_at_once() =>
-        BackupWorld.RunWithLog(3, static async world =>
+        BackupWorld.RunSettled(3, static async world =>
         {
             await world.Cluster.ExecAsync(0, "set kept old", "set lost old", "rpush list a b");
             var backup = await world.BackUpAsync();

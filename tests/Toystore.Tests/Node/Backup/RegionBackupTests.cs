@@ -48,6 +48,7 @@ public sealed class RegionBackupTests
         {
             cluster.Part(down, alsoDown);
             var query = new SlotQuery([Slot.Of(Cart).Index], SlotDetail.Values, System.Text.Encoding.UTF8.GetBytes(prefix), null);
+            query.Cut = await BackupWorld.CutAsync(cluster, West);
             var page = await cluster.Nodes[West].Engine.Backup.ReadSlotsAsync(query, default);
             Assert.Equal(isWhole, Assert.Single(page.Slots).Doubt is null);
         });

@@ -289,7 +289,8 @@ public sealed class SurveyTests
             var keys = new List<string>();
             var pages = 0;
             var patient = new Toystore.Node.Backup.RetryingCluster(cluster.Nodes[0].Engine.Backup, default, cluster.Time);
-            await foreach (var page in patient.PagesAsync(new SlotQuery([Slot.Of(Cart).Index], SlotDetail.Values, [], null), default))
+            var query = new SlotQuery([Slot.Of(Cart).Index], SlotDetail.Values, [], null) { Cut = await BackupWorld.CutAsync(cluster, 0) };
+            await foreach (var page in patient.PagesAsync(query, default))
             {
                 keys.AddRange(page.Entries.Select(static entry => $"{entry.Key}"));
                 pages++;
@@ -299,7 +300,8 @@ public sealed class SurveyTests
             Assert.True(pages > 1);
         });
 
-    private static Passage OnlySurveys(PeerRequest request) => request is PeerRequest.ScanSlots ? Passage.Deliver : Passage.Refuse;
+    private static Passage OnlySurveys(PeerRequest request) =>
+        request is PeerRequest.ScanSlots or PeerRequest.OfCut ? Passage.Deliver : Passage.Refuse;
 
     private static StoreWrite RefuseHints(StoreBatch batch) =>
         batch.Changes.ToArray().Any(static change => change.Key.Area == StoreArea.Hints) ? StoreWrite.Overloaded : StoreWrite.Done;
@@ -322,8 +324,11 @@ public sealed class SurveyTests
         return (owners, others);
     }
 
-    private static Task<SlotPage> AskAsync(TestCluster cluster, int node, Key key, SlotDetail detail) =>
-        cluster.Nodes[node].Engine.Backup.ReadSlotsAsync(new SlotQuery([Slot.Of(key).Index], detail, [], null), default);
+    private static async Task<SlotPage> AskAsync(TestCluster cluster, int node, Key key, SlotDetail detail)
+    {
+        var query = new SlotQuery([Slot.Of(key).Index], detail, [], null) { Cut = await BackupWorld.CutAsync(cluster, node) };
+        return await cluster.Nodes[node].Engine.Backup.ReadSlotsAsync(query, default);
+    }
 
     private static async Task<ulong?> RootAsync(TestCluster cluster, int node) =>
         (await AskAsync(cluster, node, Cart, SlotDetail.Hashes)).Slots.Single().Hash;
@@ -338,14 +343,17 @@ public sealed class SurveyTests
     {
         var page = await AskAsync(cluster, node, key ?? Cart, SlotDetail.Values);
         var values = page.Entries.SelectMany(static entry =>
-            entry.IsBare ? ["collection"] : entry.Versions.Select(static version => Encoding.UTF8.GetString(version!.Value.Bytes.Span))
+            entry.IsBare || entry.Part is not null
+                ? ["collection"]
+                : entry.Versions.Select(static version => Encoding.UTF8.GetString(version!.Value.Bytes.Span))
         );
         return (string.Join(",", values), page.Slots.Single().Doubt, page.Slots.Single().Hash);
     }
 
     private static async Task<(string Names, string? Doubt)> ElementsAsync(TestCluster cluster, int node, string key)
     {
-        var page = await cluster.Nodes[node].Engine.Backup.ReadPartAsync(new PartQuery(Encoding.UTF8.GetBytes(key), null), default);
+        var query = new PartQuery(Encoding.UTF8.GetBytes(key), null) { Cut = await BackupWorld.CutAsync(cluster, node) };
+        var page = await cluster.Nodes[node].Engine.Backup.ReadPartAsync(query, default);
         var names = page
             .Entries.SelectMany(static entry => entry.Part!.Elements)
             .Select(static its => Encoding.UTF8.GetString(its.Name.Span));

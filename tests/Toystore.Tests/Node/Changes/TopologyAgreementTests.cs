@@ -165,18 +165,18 @@ public sealed class TopologyAgreementTests
             world.Crash(2);
             await world.StartEmptiedAsync(1);
             await world.PassAsync(2000);
-            Assert.Same(PeerReply.Unreachable.LostDisk, await AskForVoteAsync());
+            Assert.Same(PeerReply.Unreachable.LostDisk, await AskForCopyAsync());
 
             await world.StartAsync(2);
             await world.PassAsync(5000);
-            Assert.IsType<PeerReply.Overloaded>(await AskForVoteAsync()); // these nodes never start an engine
+            Assert.IsType<PeerReply.Overloaded>(await AskForCopyAsync()); // these nodes never start an engine
 
-            ValueTask<PeerReply> AskForVoteAsync() =>
+            ValueTask<PeerReply> AskForCopyAsync() =>
                 world[0]
                     .Network.CallAsync(
                         world[1].Id,
                         default,
-                        new PeerRequest.Votes(VoteKind.Propose, world[0].Id, []),
+                        new PeerRequest.ReadDigest("key"),
                         Deadline.After(TimeSpan.FromSeconds(1), world.Time),
                         CancellationToken.None
                     );

@@ -1,12 +1,11 @@
 using Toystore.Core.Placement;
 using Toystore.Node.Changes;
-using Toystore.Node.Copies;
+using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Simulation.Worlds;
 using Toystore.Storage;
 using Toystore.Tests.Core.Placement;
 using Toystore.Tests.Node.Collections;
-using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Changes;
@@ -20,7 +19,11 @@ public sealed class VoterChangeTests
     [Fact]
     public void A_lock_that_has_not_reached_the_new_voters_stays_taken() => Run(new RegionPlan(), async cluster =>
         {
-            cluster.LinksBetween("east", "west").ForEach(static link => link.Rule = static _ => Passage.Refuse);
+            foreach (var link in cluster.LinksBetween("east", "west"))
+            {
+                link.Rule = static request => request is PeerRequest.ToVoter ? Passage.Deliver : Passage.Refuse;
+            }
+
             Assert.Equal("1", await cluster.AskAsync(0, "setnx lock mine"));
             await cluster.PassAsync(1000);
             await FinishAsync(cluster, Begin(cluster, ToWest));
@@ -29,82 +32,22 @@ public sealed class VoterChangeTests
         });
 
     [Fact]
-    public void An_open_vote_moves_to_the_new_voters() => Run(new RegionPlan(), async cluster =>
+    public void A_write_that_only_the_log_has_moves_to_the_new_voters() => Run(new RegionPlan(), async cluster =>
         {
-            await LeaveOpenVoteAsync(cluster);
+            await LeaveUnwrittenAsync(cluster);
             await FinishAsync(cluster, Begin(cluster, ToWest));
             await cluster.PassAsync(3000);
-            var openVotes = await Task.WhenAll(Enumerable.Range(0, 6).Select(cluster.OpenVotesAsync));
-            Assert.Equal([0, 0, 0, 1, 1, 1], openVotes);
-            Assert.Equal(1, cluster.Nodes[3].Engine.Holds.CountUnsureSlots());
+            Assert.Contains(cluster.Leader(), cluster.NodesIn("west"));
             cluster.Heal();
             Assert.Equal("3", await cluster.AskAsync(3, "incr n"));
         });
 
     [Fact]
-    public void A_new_voter_without_the_votes_reports_nothing_but_serves_local_keys_across_restarts() =>
-        Run(new RegionPlan(), async cluster =>
-        {
-            cluster.Lose(3, VoteKind.Copy, 0, 1, 2);
-            var moving = Begin(cluster, ToWest);
-            await cluster.PassAsync(5000);
-            var node = cluster.Nodes[3];
-            Assert.Equal(Slot.Count, cluster.Nodes[4].Engine.Known.Standing.Stayed.Count);
-            Assert.Equal(0, node.Engine.Known.Standing.Stayed.Count);
-            await cluster.PutAsync(3, "local/k", "v", w: 3);
-            Assert.Equal("v", await cluster.ReadAsync(3, "local/k", r: 3));
-
-            await node.Engine.Known.KeepAsync();
-            var restarted = new KnownSlots(node.Store, new Ring(moving), node.Id, node.Clock, node.Log);
-            await restarted.LoadAsync(default);
-            Assert.Equal((0, Slot.Count, 0), (restarted.LackingCount, restarted.Missing.All.Count, restarted.Missing.Lost.Count));
-        });
-
-    [Fact]
-    public void A_voter_that_has_missed_its_demotion_copies_the_votes_when_it_is_promoted_again() => Run(new RegionPlan(), cluster =>
-        {
-            var engine = cluster.Nodes[0].Engine;
-            var back = engine.Snapshot.Topology.After(ToWest).Finish().After(new TopologyChange.SetVoters(["east"]));
-            engine.Follow(back.Step(back.Nothing())!);
-            Assert.True(engine.Known.Missing.All.Contains(Counter));
-            return Task.CompletedTask;
-        });
-
-    [Fact]
-    public void A_disk_that_may_have_forgotten_its_promotion_needs_a_fence_and_a_refill() => Run(new RegionPlan(), cluster =>
-        {
-            var engine = cluster.Nodes[3].Engine;
-            engine.Introductions.MustRead = static () => true;
-            Begin(cluster, ToWest);
-            Assert.True(engine.Known.Missing.Lost.Contains(Counter));
-            Assert.False(engine.Known.Knows(Counter));
-            return Task.CompletedTask;
-        });
-
-    [Fact]
-    public void An_older_disk_needs_a_fence_even_if_it_crashes_as_it_learns_of_its_promotion() => Run(new RegionPlan(), async cluster =>
-        {
-            var node = cluster.Nodes[3];
-            node.Engine.Introductions.MustRead = static () => true;
-            await node.Engine.Known.LoseAllAsync("its disk is an older copy of itself");
-            await cluster.PassAsync(5000);
-
-            var forgotten = new Ring(node.Engine.Snapshot.Topology.After(ToWest).Finish());
-            var restarted = new KnownSlots(node.Store, forgotten, node.Id, node.Clock, node.Log);
-            await restarted.LoadAsync(default);
-            Assert.True(restarted.Missing.Lost.Contains(Counter));
-
-            node.Engine.Introductions.MustRead = static () => false;
-            await cluster.PassAsync(5000);
-            Assert.Equal(0, node.Engine.Known.LackingCount);
-        });
-
-    [Fact]
-    public void A_voter_that_becomes_the_only_one_copies_the_vote_that_it_has_missed() =>
+    public void A_voter_that_becomes_the_only_one_has_the_write_that_it_has_missed() =>
         Run(new RegionPlan(4, 5) { Voting = ["east", "west"] }, async cluster =>
         {
             var west = cluster.OwnersIn("west", "n");
-            await LeaveOpenVoteAsync(cluster, missedBy: west[0]);
+            await LeaveUnwrittenAsync(cluster, missedBy: west[0]);
             int[] lost = [cluster.OwnersOf("n")[0], west[1], west[2]];
             Array.ForEach(lost, cluster.Crash);
             var topology = cluster
@@ -123,7 +66,7 @@ public sealed class VoterChangeTests
             Assert.Equal("3", await cluster.AskAsync(west[0], "incr n"));
         });
 
-    // Where only east votes, its open vote is lost with it.
+    // Where only east votes, the write that only its log has is lost with it.
     [Theory]
     [InlineData("east", 3, 0, "2")]
     [InlineData("east", 1, 0, "2")]
@@ -132,7 +75,7 @@ public sealed class VoterChangeTests
     public void West_takes_over_within_seconds_when_east_is_removed_as_lost(string voting, int inWest, int inNorth, string next) =>
         Run(new RegionPlan(3, inWest, inNorth) { Voting = voting.Split(' ') }, async cluster =>
         {
-            await LeaveOpenVoteAsync(cluster);
+            await LeaveUnwrittenAsync(cluster);
             Array.ForEach(cluster.NodesIn("east"), cluster.Crash);
             cluster.Heal();
             await FinishAsync(cluster, Begin(cluster, new TopologyChange.RemoveRegion("east", IsLost: true)));
@@ -145,7 +88,7 @@ public sealed class VoterChangeTests
     public void West_takes_over_before_it_has_replaced_a_lost_member_of_its_own(string voting, string next) =>
         Run(new RegionPlan(3, 4) { Voting = voting.Split(' ') }, async cluster =>
         {
-            await LeaveOpenVoteAsync(cluster);
+            await LeaveUnwrittenAsync(cluster);
             var owners = cluster.OwnersIn("west", "n");
             Array.ForEach([0, 1, 2, owners[2]], cluster.Crash);
             cluster.Heal();
@@ -199,42 +142,50 @@ public sealed class VoterChangeTests
     private static void Run(RegionPlan regions, Func<TestCluster, Task> scenario) =>
         TestCluster.Run(ClusterShape.Of(regions), async cluster =>
         {
+            cluster.Nodes.ForEach(node => node.Engine.DriveVoters(ChangeAsync));
             await cluster.PassAsync(3000);
             await scenario(cluster);
+
+            async Task<TopologyOutcome> ChangeAsync(string what, Func<Edition, TopologyVerdict> change, CancellationToken cancellationToken)
+            {
+                await cluster.PassAsync(10);
+                if (change(Edition.First(NewestOf(cluster), cluster.Nodes[0].Id, cluster.Time.GetUtcNow(), what)) is TopologyVerdict.Next(var next))
+                {
+                    Follow(cluster, next.Next());
+                }
+
+                return new TopologyOutcome(null, null);
+            }
         });
 
-    // The counter is stored as 1 and chosen as 2, and cannot be recovered until the links are healed.
-    private static async Task LeaveOpenVoteAsync(TestCluster cluster, int? missedBy = null)
+    private static Topology NewestOf(TestCluster cluster) =>
+        cluster.Nodes.Select(static node => node.Engine.Snapshot.Topology).MaxBy(static topology => topology.Epoch.Number)!;
+
+    private static void Follow(TestCluster cluster, Topology topology) =>
+        cluster.Nodes.FindAll(static node => node.IsUp).ForEach(node => node.Engine.Follow(topology));
+
+    // The copies have the counter as 1, and the log as 2, until the links are healed.
+    private static async Task LeaveUnwrittenAsync(TestCluster cluster, int? missedBy = null)
     {
-        var leader = cluster.OwnersOf("n")[0];
+        var leader = cluster.Leader();
         Assert.Equal("1", await cluster.AskAsync(leader, "incr n"));
         await cluster.PassAsync(1000);
-        foreach (var link in cluster.Fabric.Links)
-        {
-            link.Rule = static request =>
-                request
-                    is PeerRequest.Rounds
-                        or PeerRequest.Votes { Kind: VoteKind.Propose or VoteKind.Copy }
-                        or PeerRequest.HoldKey
-                        or PeerRequest.ReadDigest
-                    ? Passage.Deliver
-                    : Passage.LoseRequest;
-        }
-
+        cluster.Nodes[leader].Store.Rule = static batch =>
+            batch.Changes.ToArray().Any(static change => change.Key.Area == StoreArea.Data) ? StoreWrite.Overloaded : StoreWrite.Done;
+        cluster.Refuse(static (request, _) => request is PeerRequest.ToOwner);
         if (missedBy is { } voter)
         {
             cluster.Cut(leader, voter);
         }
 
-        _ = cluster.AskAsync(leader, "incr n");
-        await cluster.PassAsync(400);
+        Assert.Equal("2", await cluster.AskAsync(leader, "incr n"));
     }
 
     private static Topology Begin(TestCluster cluster, TopologyChange change)
     {
         var planned = cluster.Nodes[3].Engine.Snapshot.Topology.After(ChangeConsent.LostWrites | ChangeConsent.StoppedForGood, change);
         var moving = planned.Advance(planned.Nothing(), Moving.NoLimits)!;
-        cluster.Nodes.FindAll(static node => node.IsUp).ForEach(node => node.Engine.Follow(moving));
+        Follow(cluster, moving);
         return moving;
     }
 
@@ -251,10 +202,15 @@ public sealed class VoterChangeTests
     private static async Task<Topology> AdvanceAsync(TestCluster cluster, Topology topology, MoveLimits limits)
     {
         await cluster.PassAsync(1000);
+        if (NewestOf(cluster).Epoch.Number > topology.Epoch.Number)
+        {
+            topology = NewestOf(cluster); // the leader has changed the log's voters
+        }
+
         var running = cluster.Nodes.FindAll(static node => node.IsUp);
         var merged = running.ToDictionary(static node => node.Id, static node => node.Engine.Known.Standing.Stayed);
         var next = topology.Advance(topology.AllDone() with { Merged = merged }, limits) ?? topology;
-        running.ForEach(node => node.Engine.Follow(next));
+        Follow(cluster, next);
         return next;
     }
 }

@@ -31,9 +31,7 @@ internal static class Asking
 
     /// <summary>Returns the keys whose digests a message asks for.</summary>
     public static IEnumerable<Key> Digests(this PeerRequest request) =>
-        request is PeerRequest.Votes votes
-            ? votes.Each.SelectMany(static question => question.Digests).Select(static read => read.Key)
-            : ((request as PeerRequest.Many)?.Each ?? [request]).OfType<PeerRequest.ReadDigest>().Select(static read => read.Key);
+        ((request as PeerRequest.Many)?.Each ?? [request]).OfType<PeerRequest.ReadDigest>().Select(static read => read.Key);
 
     public static WordList WordsOf(string request) => Words.Of(request.Split(' ')).Kept();
 

@@ -37,7 +37,7 @@ public sealed class EvictionTests
     [InlineData(3, "rpush c:# $ $ $", "lindex c:# 2")]
     [InlineData(3, "set c:# $", "eval return(redis.call('get','c:#')) 1 other")]
     public void A_cache_behind_a_log_keeps_its_size_and_the_keys_that_are_read(int members, string write, string read) =>
-        Run(Three with { Members = members, HasLog = true }, cluster => OverfillAsync(cluster, write, read));
+        Run(Three with { Members = members }, cluster => OverfillAsync(cluster, write, read));
 
     [Fact]
     public void A_cache_with_more_keys_than_its_pool_holds_keeps_its_size_and_the_keys_that_are_read() =>

@@ -39,7 +39,7 @@ public sealed class DiskCheckTests
     [InlineData(Damaged)]
     [InlineData(Behind)]
     public void Reads_and_listings_show_the_lost_writes(int asked) =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.AskAsync(Intact, "set deleted v");
             await cluster.PassAsync(100);
@@ -63,26 +63,25 @@ public sealed class DiskCheckTests
     [InlineData(Damaged)]
     [InlineData(Behind)]
     public void A_write_replaces_the_lost_one(int asked) =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await LoseAsync(cluster, () => cluster.PutAsync(Intact, "new:key", "lost"));
             await cluster.PutAsync(asked, "new:key", "later");
             Assert.Equal("later", await cluster.ReadAsync(Intact, "new:key", r: 3));
         });
 
-    // The damaged disk keeps one of the two records, and loses the votes. The intact owner has only voted.
+    // The damaged disk keeps one of the two records, and loses the entry. The intact owner has only the entry.
     [Fact]
-    public void A_transaction_is_completed_from_the_only_vote_that_is_left() =>
+    public void A_transaction_is_completed_from_the_only_log_that_is_left() =>
         TestCluster.Run(async cluster =>
         {
             await cluster.ExecAsync(Damaged, "incr a", "incr b");
             await cluster.PassAsync(500);
             cluster.Crash(Behind);
             var older = await cluster.Nodes[Damaged].Store.CopyAsync();
-            cluster.Link(Damaged, Intact).Rule = static request =>
-                request is PeerRequest.Votes { Kind: VoteKind.Store } ? Passage.LoseRequest : Passage.Deliver;
-            _ = cluster.ExecAsync(Damaged, "incr a", "incr b");
-            await cluster.PassAsync(50);
+            cluster.Link(Damaged, Intact).Rule = static request => request is PeerRequest.ToOwner ? Passage.LoseRequest : Passage.Deliver;
+            await cluster.ExecAsync(Damaged, "incr a", "incr b");
+            await cluster.PassAsync(1200);
             cluster.Crash(Damaged);
             var kept = await cluster.Nodes[Damaged].Store.Kept.GetAsync(StoreKey.Data("a"), CancellationToken.None);
             await older.WriteAsync(new StoreBatch().Put(StoreKey.Data("a"), kept.Bytes), Durability.Fsync, CancellationToken.None);
@@ -92,7 +91,7 @@ public sealed class DiskCheckTests
         });
 
     [Fact]
-    public void A_verified_owner_has_the_lost_writes_and_votes_and_needs_no_third_answer() =>
+    public void A_verified_owner_has_the_lost_writes_and_needs_no_third_answer() =>
         TestCluster.Run(async cluster =>
         {
             var key = cluster.KeyWhere(static owners => owners[0] == Intact);
@@ -100,7 +99,6 @@ public sealed class DiskCheckTests
             Assert.True(cluster.Nodes[Damaged].Engine.IsUnverified);
             await cluster.PassAsync(8000);
             Assert.DoesNotContain(cluster.Nodes, static node => node.Engine.IsUnverified);
-            Assert.NotEqual(default, cluster.Nodes[Damaged].Engine.Votes.VoteOf(Slot.Of(key)));
 
             cluster.Heal();
             cluster.Fabric.Sent.Clear();
@@ -218,26 +216,6 @@ public sealed class DiskCheckTests
             await cluster.PassAsync(6000);
             Assert.NotEqual(0, cluster.Nodes[Damaged].Engine.Hints.TallyOf(cluster.Nodes[Behind].Id).Count);
             Assert.False(cluster.Nodes[Damaged].Engine.IsUnverified);
-        });
-
-    [Fact]
-    public void A_vote_waits_for_no_owner_of_another_slot() => TestCluster.Run(new ClusterShape(Members: 5), async cluster =>
-        {
-            const int Slow = 4;
-            var one = cluster.KeyWhere(static owners => owners.Order().SequenceEqual([Damaged, Intact, Behind]));
-            var other = cluster.KeyWhere(static owners => owners.Order().SequenceEqual([Intact, 3, Slow]));
-            await LoseAsync(cluster, static () => Task.CompletedTask);
-            Assert.Equal("[1 1]", await cluster.ExecAsync(Intact, $"incr {one}", $"incr {other}"));
-            for (var node = 0; node < Slow; node++)
-            {
-                cluster.Link(node, Slow).DelayOf = static request =>
-                    TimeSpan.FromMilliseconds(request is PeerRequest.Votes { Kind: VoteKind.Propose } ? 400 : 0);
-            }
-
-            var began = cluster.Time.GetTimestamp();
-            Assert.Equal("[2 2]", await cluster.ExecAsync(Intact, $"incr {one}", $"incr {other}"));
-            Assert.InRange(cluster.Time.GetElapsedTime(began).TotalMilliseconds, 0, 300);
-            Assert.True(cluster.Nodes[Damaged].Engine.IsUnverified);
         });
 
     [Fact]

@@ -21,7 +21,7 @@ public sealed class SlowLogTests
     public void A_slow_link_to_the_leader_counts_as_leader() => TestCluster.Run(Shape, async cluster =>
         {
             var key = await WarmKeyAsync(cluster);
-            cluster.Link(0, 1).DelayOf = static request => TimeSpan.FromMilliseconds(request is PeerRequest.RunJobs ? 100 : 0);
+            cluster.Link(0, 1).DelayOf = static request => TimeSpan.FromMilliseconds(request is PeerRequest.RunBatch ? 100 : 0);
             await AddAsync(cluster, key);
             await AssertSpentOnAsync(cluster, key, "leader");
         });
@@ -29,7 +29,7 @@ public sealed class SlowLogTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Slow_disks_count_as_disk(bool isPlain) => TestCluster.RunBothWays(Shape, async cluster =>
+    public void Slow_disks_count_as_disk(bool isPlain) => TestCluster.Run(Shape, async cluster =>
         {
             var key = await WarmKeyAsync(cluster);
             if (isPlain)

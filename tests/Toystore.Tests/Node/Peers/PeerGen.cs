@@ -290,15 +290,6 @@ internal static class PeerGen
         Gen.Select(Gen.ULong, Gen.Bool, (digest, unknowing) => (PeerReply)new PeerReply.HeldDigest(digest, unknowing)),
         Gen.ULong.Select(higher => (PeerReply)new PeerReply.Stored(new HybridTime(higher))),
         Gen.Enum<CopyCounts>().Select(counts => (PeerReply)PeerReply.Stored.Of(counts)),
-        Gen.Select(Gen.ULong, Gen.ULong, Gen.Bool, Gen.Enum<Toystore.Core.Voting.HoldState>(), (digest, mark, unknowing, hold) =>
-            (PeerReply)
-                new PeerReply.LastWrite(default, unknowing)
-                {
-                    Digest = digest,
-                    Mark = new HybridTime(mark),
-                    Hold = hold,
-                }
-        ),
         Gen.Const<PeerReply>(PeerReply.Overloaded.Instance),
         Gen.Select(Text, Gen.Enum<RefusalCode>(), (detail, code) => (PeerReply)new PeerReply.Failed(detail) { Code = code })
     );
@@ -312,20 +303,6 @@ internal static class PeerGen
             .Array[1, 4]
             .Select(each => (PeerRequest)new PeerRequest.StoreTogether(each)),
         Gen.Select(Key, Bytes, Gen.Bool, (key, from, removals) => (PeerRequest)new PeerRequest.ScanElements(key, from, removals)),
-        Gen.Select(Key, Bytes, Gen.Bool, (key, jobs, acceptsStale) =>
-            (PeerRequest)new PeerRequest.RunJobs(Slot.Of(key), jobs) { AcceptsStale = acceptsStale }
-        ),
-        VoteGen.Holds,
-        VoteGen.Requests.Select(request => (PeerRequest)request),
-        Gen.Select(
-            Gen.ULong,
-            Gen.Enum<LeaderRole>().Where(static role => role != LeaderRole.Fallback),
-            VoteGen.Requests,
-            Bytes,
-            Gen.Bool,
-            (leader, role, votes, jobs, hasJobs) =>
-                (PeerRequest)new PeerRequest.ToLeader(new NodeId(leader), role, hasJobs ? new PeerRequest.RunJobs(default, jobs) : votes)
-        ),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadContainer(key)),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadValue(key)),
         Gen.Select(Gen.Enum<ChannelKind>(), Bytes, Bytes, (kind, channel, message) =>
@@ -420,10 +397,6 @@ internal static class PeerGen
         Gen.Select(Gen.ULong, MaybeValue(Bytes.Select(bytes => (ReadOnlyMemory<byte>)bytes)), (digest, value) =>
             (PeerReply)new PeerReply.HeldValue(digest, value)
         ),
-        Bytes.Select(replies => (PeerReply)new PeerReply.Ran(replies)),
-        Gen.Select(Bytes, Gen.Bool, Gen.UInt.Select(micros => TimeSpan.FromMicroseconds(micros)).Array[2, 6], (replies, isLoading, times) =>
-            (PeerReply)new PeerReply.Ran(replies) { Times = new BatchTimes(times[0], times[1], isLoading, times[2..]) }
-        ),
         Gen.Long.Select(receivers => (PeerReply)new PeerReply.Published(receivers)),
         Gen.Select(Names, Gen.Long, (names, listeners) =>
             (PeerReply)new PeerReply.Channels([.. names.Select(name => new ChannelCount(name, listeners))])
@@ -456,10 +429,6 @@ internal static class PeerGen
             Gen.Select(Key, Containers, Gen.Bool, (key, container, unknowing) => new HeldKey(key, container, unknowing)).Array[0, 5],
             MaybeValue(Gen.Select(Slots, Key, (slot, key) => new ScanPosition(slot, key))),
             (known, page, covered) => (PeerReply)new PeerReply.Slots(known, new PeerReply.Keys(page, covered))
-        ),
-        VoteGen.Replies,
-        Gen.Select(Gen.Enum<LeaderRole>(), Gen.ULong, Gen.ULong, (role, leader, via) =>
-            (PeerReply)new PeerReply.Redirected(new Redirect(role, new NodeId(leader), new NodeId(via)))
         ),
         Statuses.Select(status => (PeerReply)new PeerReply.Status(status)),
         Epochs.Select(epoch => (PeerReply)new PeerReply.StaleEpoch(epoch)),

@@ -1,7 +1,4 @@
-using Toystore.Core.Placement;
 using Toystore.Node.Peers;
-using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
 using Toystore.Simulation.Worlds;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
@@ -99,35 +96,15 @@ public sealed class GlobalKeyTests
         });
 
     [Fact]
-    public void The_hub_is_in_the_home_and_at_a_witness_only_as_the_last_resort() =>
+    public void The_leader_is_in_the_home_and_not_at_a_witness_while_another_voter_can_lead() =>
         TestCluster.Run(ClusterShape.Of(PlanOf(ThreeVote) with { Voting = ["west", "east", "north"] }), async cluster =>
         {
-            var ranked = Enumerable
-                .Range(0, 7)
-                .OrderBy(node => Leadership.RankAsHub(cluster.Nodes[0].Engine.Snapshot, cluster.Nodes[node].Id));
-            Assert.Equal([3, 4, 5, 0, 1, 2, 6], ranked);
-            await cluster.PassAsync(2000);
-            await cluster.CallAsync(0, "msetnx a 1 b 2");
-            Assert.Equal(new(cluster.Nodes[3].Id, IsHub: true), await cluster.Nodes[0].Engine.Commands.FindLeaderAsync(Slot.Of("a")));
+            await cluster.PassAsync(3000);
+            Assert.Contains(cluster.Leader(), cluster.NodesIn("west"));
+            Array.ForEach(cluster.NodesIn("west"), cluster.Crash);
+            await cluster.PassAsync(5000);
+            Assert.Contains(cluster.Leader(), cluster.NodesIn("east"));
         });
-
-    [Fact]
-    public void Ballots_that_are_taken_ahead_come_in_growing_batches_despite_the_distance() =>
-        TestCluster.Run(
-            ShapeOf(ThreeVote) with
-            {
-                Seams = static seams => seams with { BallotsAhead = new() { Threshold = 1 } },
-            },
-            async cluster =>
-            {
-                await cluster.PassAsync(2000);
-                await cluster.CallAsync(0, "incr n");
-                await cluster.PassAsync(2000);
-                Assert.Contains(cluster.Fabric.Sent, static sent =>
-                    sent.Request is PeerRequest.Votes { Kind: VoteKind.Promise, Each.Length: 512 }
-                );
-            }
-        );
 
     [Fact]
     [Slow]

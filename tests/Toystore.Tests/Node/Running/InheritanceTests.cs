@@ -1,32 +1,26 @@
+using Toystore.Core;
 using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
+using static Toystore.Tests.Node.Worlds.LogWorld;
 
 namespace Toystore.Tests.Node.Running;
 
 /// <summary>A cluster with ballots is killed, and comes back with a log (docs/protocols/levels.md).</summary>
 public sealed class InheritanceTests
 {
-    private static readonly ClusterShape Three = new() { HasLog = false };
+    private static readonly ClusterShape Sole = new(1, 1, 1, 1);
+    private static readonly Key[] Four = ["a", "b", "c", "d"];
 
     [Fact]
-    public void A_write_that_the_first_leader_lacks_is_read_at_once() => TestCluster.Run(Three, static async cluster =>
+    public void A_write_that_the_first_leader_lacks_is_read_at_once() => BallotDisks.Run(Three, static async (cluster, disks) =>
         {
-            await cluster.PassAsync(3000);
-            Assert.Equal("1", await cluster.AskAsync(1, "incr n"));
-            cluster.Crash(0);
-            await cluster.PassAsync(3000);
-            Assert.Equal("2", await cluster.AskAsync(1, "incr n"));
-            await cluster.PassAsync(3000); // until its votes are deleted
-            cluster.Crash(1);
-            cluster.Crash(2);
+            await disks.StoreAsync(0, ["n"], 1);
+            await disks.StoreAsync(1, ["n"], 2);
+            await disks.StoreAsync(2, ["n"], 2);
 
-            // Neither hints nor repairs bring it to the leader's copy.
-            cluster.Refuse(
-                (request, _) =>
-                    request is PeerRequest.Store or PeerRequest.Many or PeerRequest.StoreTogether
-                    || (request is PeerRequest.Rounds && !cluster.Nodes[0].Engine.Snapshot.IsInheriting)
-            );
+            // No repair brings it to the leader's copy.
+            cluster.Refuse((request, _) => request is PeerRequest.Rounds && !cluster.Nodes[0].Engine.Snapshot.IsInheriting);
             await cluster.StartWithLogAsync(0, 1, 2);
             await cluster.PassAsync(1500);
             Assert.Equal(0, cluster.Leader());
@@ -41,27 +35,42 @@ public sealed class InheritanceTests
     public void A_transaction_is_whole_or_absent_wherever_it_was_interrupted(int members, int started)
     {
         var outcomes = new HashSet<string>();
-        for (var messages = 0; messages < 16; messages++)
+        foreach (var steps in Enumerable.Range(0, 3 * members))
         {
-            var delivered = messages;
-            TestCluster.Run(Three with { Members = members }, async cluster =>
-                outcomes.Add(await InterruptAsync(cluster, delivered, started))
+            BallotDisks.Run(Three with { Members = members }, async (cluster, disks) =>
+                outcomes.Add(await InterruptAsync(cluster, disks, steps, started))
             );
         }
 
         Assert.Equal(["1", "2"], outcomes.Order());
     }
 
+    // A later ballot has written one of its keys without meeting it, so it was never chosen.
     [Fact]
-    public void The_log_stays_closed_until_a_majority_of_each_slot_has_answered() =>
-        TestCluster.Run(Three with { Members = 5 }, static async cluster =>
+    public void A_proposal_that_is_not_the_latest_in_all_its_slots_is_dropped() => BallotDisks.Run(Three, static async (cluster, disks) =>
         {
-            await cluster.PassAsync(3000);
-            Assert.Equal("1", await cluster.AskAsync(1, "incr n"));
-            CrashAll(cluster);
+            await StoreEverywhereAsync(cluster, disks, Four, 1);
+            await disks.VoteAsync(0, Four, 2);
+            foreach (var node in (int[])[1, 2])
+            {
+                await disks.StoreAsync(node, ["a"], 3);
+                await disks.DropAsync(node, ["a"], 3);
+            }
+
+            await cluster.StartWithLogAsync(0, 1, 2);
+            Assert.Equal(["3", "1", "1", "1"], await ReadAsync(cluster, 0));
+        });
+
+    [Fact]
+    public void The_log_stays_closed_until_a_majority_of_each_slot_has_answered_and_says_who_is_missing() =>
+        BallotDisks.Run(Five, static async (cluster, disks) =>
+        {
+            await StoreEverywhereAsync(cluster, disks, ["n"], 1);
             var starting = cluster.StartWithLogAsync(0, 1, 2);
             await cluster.PassAsync(20_000);
             Assert.False(starting.IsCompleted);
+            var warning = Assert.Single(cluster.Nodes[0].Log.Records, static record => record.Id.Id == 3207);
+            Assert.Contains("waits for n4, n5,", warning.Message, StringComparison.Ordinal);
 
             await cluster.StartAsync(3);
             await starting;
@@ -69,12 +78,9 @@ public sealed class InheritanceTests
         });
 
     [Fact]
-    public void An_unreadable_block_of_a_sole_member_costs_only_its_own_keys() =>
-        TestCluster.Run(new ClusterShape(1, 1, 1, 1) { HasLog = false }, static async cluster =>
+    public void An_unreadable_block_of_a_sole_member_costs_only_its_own_keys() => BallotDisks.Run(Sole, static async (cluster, disks) =>
         {
-            await cluster.AskAsync(0, "set damaged 1");
-            await cluster.AskAsync(0, "set n 1");
-            cluster.Crash(0);
+            await disks.StoreAsync(0, ["damaged", "n"], 1);
             var starting = cluster.StartWithLogAsync(0);
             cluster.Nodes[0].Store.SpoilBlockOf("damaged");
             cluster.Nodes[0].Store.SpoilsVisits = true;
@@ -85,62 +91,69 @@ public sealed class InheritanceTests
             Assert.Equal("2", await cluster.AskAsync(0, "incr n"));
         });
 
-    [Fact]
-    [Slow]
-    public void A_slot_with_more_recent_records_than_an_owner_lists_is_taken_over() =>
-        TestCluster.Run(new ClusterShape(1, 1, 1, 1) { HasLog = false }, static async cluster =>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void A_record_that_is_listed_but_cannot_be_read_costs_only_its_own_key(int members) =>
+        BallotDisks.Run(members == 1 ? Sole : Three, static async (cluster, disks) =>
         {
-            for (var part = 0; part < 21; part++)
-            {
-                var members = Enumerable.Range(part * 10_000, 10_000).Select(static member => $"{{t}}{member} 1");
-                Assert.Equal("OK", await cluster.CallAsync(0, $"mset {string.Join(' ', members)}"));
-            }
-
-            cluster.Crash(0);
-            var starting = cluster.StartWithLogAsync(0);
+            await StoreEverywhereAsync(cluster, disks, ["damaged", "n"], 1);
+            var starting = cluster.StartWithLogAsync([.. Enumerable.Range(0, cluster.Nodes.Count)]);
+            cluster.Nodes.ForEach(static node => node.Store.MakeUnreadable("damaged"));
             await cluster.PassAsync(10_000);
 
             Assert.True(starting.IsCompletedSuccessfully);
-            Assert.Equal("2", await cluster.AskAsync(0, "incr {t}209999"));
+            Assert.Equal("2", await cluster.AskAsync(0, "incr n"));
+            cluster.Nodes.ForEach(static node => node.Store.MakeReadable("damaged"));
+            Assert.Equal("2", await cluster.AskAsync(0, "incr damaged"));
         });
 
-    // Runs a transaction of several slots, of which only some messages arrive. Returns the value that all its keys have with the log.
-    private static async Task<string> InterruptAsync(TestCluster cluster, int delivered, int started)
-    {
-        string[] keys = ["a", "b", "c", "d"];
-        string[] increments = [.. keys.Select(static key => $"incr {key}")];
-        await cluster.PassAsync(3000);
-        await cluster.ExecAsync(0, increments);
-        await cluster.PassAsync(200);
-        foreach (var link in cluster.Fabric.Links)
+    [Fact]
+    public void An_owner_that_cannot_read_a_record_does_not_answer_for_its_slot() => BallotDisks.Run(Three, static async (cluster, disks) =>
         {
-            link.Rule = request => request is PeerRequest.Votes && delivered-- <= 0 ? Passage.LoseRequest : Passage.Deliver;
+            await disks.StoreAsync(1, ["n"], 1);
+            await disks.StoreAsync(2, ["n"], 1);
+            var starting = cluster.StartWithLogAsync(0, 1);
+            cluster.Nodes[1].Store.MakeUnreadable("n");
+            await cluster.PassAsync(10_000);
+            Assert.False(starting.IsCompleted);
+
+            await cluster.StartAsync(2);
+            await starting;
+            Assert.Equal("2", await cluster.AskAsync(0, "incr n"));
+        });
+
+    // The members vote, then store, and then drop their votes, one after the other. Returns the value that all keys have with the log.
+    private static async Task<string> InterruptAsync(TestCluster cluster, BallotDisks disks, int steps, int started)
+    {
+        var members = cluster.Nodes.Count;
+        await StoreEverywhereAsync(cluster, disks, Four, 1);
+        Func<int, Key[], int, Task>[] phases = [disks.VoteAsync, disks.StoreAsync, disks.DropAsync];
+        for (var step = 0; step < steps; step++)
+        {
+            await phases[step / members](step % members, Four, 2);
         }
 
-        var running = cluster.ExecAsync(0, increments);
-        await cluster.PassAsync(20);
-        var wasAnswered = running.IsCompleted;
-        CrashAll(cluster);
-        cluster.Heal();
-
-        var nodes = Enumerable.Range(0, cluster.Nodes.Count).TakeLast(started).ToArray();
+        var nodes = Enumerable.Range(0, members).TakeLast(started).ToArray();
         await cluster.StartWithLogAsync(nodes);
-        var values = await ReadAsync();
+        var values = await ReadAsync(cluster, nodes[0]);
         Assert.Single(values.Distinct());
-        Assert.True(!wasAnswered || values[0] == "2");
+        Assert.True(steps < members || values[0] == "2");
 
         // The votes of a member that comes late are never read.
-        if (started < cluster.Nodes.Count)
+        if (started < members)
         {
             await cluster.StartAsync(0);
         }
 
-        await cluster.PassAsync(LogWorld.Settling);
-        Assert.Equal(values, await ReadAsync());
+        await cluster.PassAsync(Settling);
+        Assert.Equal(values, await ReadAsync(cluster, nodes[0]));
         return values[0];
-
-        Task<string[]> ReadAsync() => Task.WhenAll(keys.Select(key => cluster.AskAsync(nodes[0], $"incrby {key} 0")));
     }
 
-    private static void CrashAll(TestCluster cluster) => Enumerable.Range(0, cluster.Nodes.Count).ToList().ForEach(cluster.Crash);
+    private static Task StoreEverywhereAsync(TestCluster cluster, BallotDisks disks, Key[] keys, int value) =>
+        Task.WhenAll(Enumerable.Range(0, cluster.Nodes.Count).Select(node => disks.StoreAsync(node, keys, value)));
+
+    private static Task<string[]> ReadAsync(TestCluster cluster, int node) =>
+        Task.WhenAll(Four.Select(key => cluster.AskAsync(node, $"incrby {key} 0")));
 }

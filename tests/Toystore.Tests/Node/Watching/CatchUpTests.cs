@@ -2,7 +2,6 @@ using Toystore.Core;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Watching;
 using Toystore.Tests.Node.Collections;
-using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Watching;
@@ -97,7 +96,7 @@ public sealed class CatchUpTests
             }
         );
 
-    private static void Run(Func<TestCluster, Feed, List<Key>, Task> scenario) => TestCluster.Run(VotingWorld.Five, async cluster =>
+    private static void Run(Func<TestCluster, Feed, List<Key>, Task> scenario) => TestCluster.Run(LogWorld.Five, async cluster =>
         {
             var feed = cluster.Nodes[0].Engine.Feed;
             var listener = new Listener();

@@ -3,7 +3,6 @@ using Toystore.Core.Placement;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Watching;
 using Toystore.Tests.Node.Collections;
-using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Watching;
@@ -212,7 +211,7 @@ public sealed class ExpiryTests
         );
 
     private static void Run(Func<TestCluster, Key, Task> scenario) =>
-        TestCluster.Run(VotingWorld.Five, cluster => scenario(cluster, cluster.KeyOf(1, 2, 3)));
+        TestCluster.Run(LogWorld.Five, cluster => scenario(cluster, cluster.KeyOf(1, 2, 3)));
 
     private static async Task PutAsync(TestCluster cluster, Key key, int? lifetimeMs)
     {

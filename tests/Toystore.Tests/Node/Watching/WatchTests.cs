@@ -2,7 +2,6 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Collections;
-using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Watching;
@@ -329,7 +328,7 @@ public sealed class WatchTests
             Assert.True(watcher.Problem?.IsTransient);
         });
 
-    private static void Run(Func<TestCluster, Task> scenario) => TestCluster.Run(VotingWorld.Five, scenario);
+    private static void Run(Func<TestCluster, Task> scenario) => TestCluster.Run(LogWorld.Five, scenario);
 
     private sealed class Account : IWatcherMemory, IDisposable
     {
