@@ -120,20 +120,36 @@ groups:
           summary: "Slot moves have been stuck for an hour (slots: {{ $value }}). `toystore cluster moves` shows which member is not receiving them."
           runbook: docs/operations.md#changing-the-cluster
 
+      - alert: ToystoreNoLeader
+        expr: max by (job) (toystore_leader_active) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "No node leads the log, so atomic operations fail. `toystore status` shows which voters are missing."
+          runbook: docs/operations/monitoring.md#problems
+
       - alert: ToystoreLeadersKeepChanging
-        expr: sum by (job) (rate(toystore_leader_takeovers_total[2m])) > 1 unless max by (job) (toystore_slot_moving) > 0
+        expr: sum by (job) (increase(toystore_leader_takeovers_total[10m])) > 5
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: "Slot leaders have kept changing for half an hour, {{ $value | humanize }} times per second. Look for a node that hangs at times, or for members that cannot reach each other."
-          runbook: docs/protocols/atomic.md#who-leads
+          summary: "The log's leader has kept changing for half an hour, {{ $value | humanize }} times in ten minutes. Look for a voter that hangs at times, or for voters that cannot reach each other."
+          runbook: docs/operations/monitoring.md#the-log
+
+      - alert: ToystoreWritesWait
+        expr: max by (job) (avg_over_time(toystore_leader_stalled[10m])) > 0.5
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Writes wait {{ $value | humanizePercentage }} of the time, because owners store them too slowly. `toystore status` names those owners. Check their disks, or add nodes."
+          runbook: docs/operations/monitoring.md#the-log
 
       - alert: ToystoreClockSkew
         expr: abs(toystore_clock_skew_seconds) > 2
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The clock of {{ $labels.service_instance_id }} is {{ $value | humanizeDuration }} off. Check NTP on its machine. Locks can end that much early, and beyond 10 s the node stops leading."
+          summary: "The clock of {{ $labels.service_instance_id }} is {{ $value | humanizeDuration }} off. Check NTP on its machine. Locks can end that much early, and beyond 10 s the node uses the majority's time."
           runbook: docs/protocols/clocks.md#limits
 
       - alert: ToystoreCacheTooLarge
@@ -141,7 +157,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "The cache {{ $labels.toystore_cache }} holds {{ $value | humanize }} times its size. Eviction needs a majority of each key's owners."
+          summary: "The cache {{ $labels.toystore_cache }} holds {{ $value | humanize }} times its size. Eviction needs the log's leader."
           runbook: docs/operations/caches.md#the-size
 
       - alert: ToystoreDeadLetters

@@ -45,6 +45,10 @@ public sealed partial class ToystoreNode
             ? await engine.View.StatusAsync(onlyNear: true, CancellationToken.None).ThenOnPool()
             : null;
 
+    /// <summary>Returns the id of the log's leader; null if none is known, or until the node is up.</summary>
+    internal async ValueTask<string?> FindLeaderAsync() =>
+        Running is { } engine ? (await engine.View.Log.FindLeaderAsync().ThenOnPool())?.ToString() : null;
+
     // A container may publish other ports than it listens on. The Sentinel's port is assumed to be shifted as far as the announced Redis
     // port.
     private string? SentinelAddress()

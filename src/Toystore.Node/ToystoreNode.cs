@@ -459,7 +459,7 @@ public sealed partial class ToystoreNode
             await node.Up;
             if (node.Engine is { Snapshot: var snapshot } engine)
             {
-                _quorum = new QuorumMonitor(engine.Current, engine.Peers, _time) { IsSilentLeader = engine.IsSilentLeader };
+                _quorum = new QuorumMonitor(engine.Current, engine.Peers, _time) { IsLeaderSilent = () => engine.View.Log.IsLeaderSilent };
                 var peer = hasPort
                     ? $"{snapshot.Ring.Member(snapshot.Self)!.PeerEndpoint}"
                     : "no port (others can join once it has a Peer address)";

@@ -128,8 +128,8 @@ public sealed class ToystoreOptions
     internal RedisMode? RedisModeIn(Topology? topology) => RedisMode ?? (RedisMode?)topology?.Settings.RedisMode;
 
     /// <summary>
-    /// True if Sentinels and <c>CLUSTER</c> name the hub as the master for all Redis clients. Default: the master depends on a client's
-    /// address, which spreads the load, but needs all nodes to see the same address.
+    /// True if Sentinels and <c>CLUSTER</c> name the log's leader as the master for all Redis clients. Default: the master depends on a
+    /// client's address, which spreads the load, but needs all nodes to see the same address.
     /// </summary>
     public bool RedisMasterIsHub { get; set; }
 

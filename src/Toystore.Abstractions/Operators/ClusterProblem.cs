@@ -7,7 +7,16 @@ namespace Toystore;
 /// <param name="Remedy">The steps that fix it.</param>
 public sealed record ClusterProblem(string Kind, IReadOnlyList<string> Nodes, string Summary, string Remedy)
 {
-    /// <summary>A member's clock is beyond the allowed skew. Only this kind affects <see cref="ClusterStatus.Healthy"/>.</summary>
+    /// <summary>Too few of the log's voters answer, so it has no leader. The cluster is not <see cref="ClusterStatus.Healthy"/>.</summary>
+    public const string NoMajority = "no-majority";
+
+    /// <summary>Enough voters answer, but none leads the log. The cluster is not <see cref="ClusterStatus.Healthy"/>.</summary>
+    public const string NoLeader = "no-leader";
+
+    /// <summary>Owners store the log's records so slowly that writes wait.</summary>
+    public const string LaggingOwners = "lagging-owners";
+
+    /// <summary>A member's clock is beyond the allowed skew. The cluster is not <see cref="ClusterStatus.Healthy"/>.</summary>
     public const string ClockSkew = "clock-skew";
 
     /// <summary>No member of a region answers.</summary>
@@ -27,9 +36,6 @@ public sealed record ClusterProblem(string Kind, IReadOnlyList<string> Nodes, st
 
     /// <summary>A member keeps reloading collections for lack of memory.</summary>
     public const string CollectionsDoNotFit = "collections-do-not-fit";
-
-    /// <summary>The hub runs most of the commands that need a leader.</summary>
-    public const string BusyHub = "busy-hub";
 
     /// <summary>The slots have many different sets of owners, so that requests travel in small batches.</summary>
     public const string ManyOwnerSets = "many-owner-sets";
@@ -52,12 +58,6 @@ public sealed record NodeVitals
 
     /// <summary>The rate at which collections are loaded again after an eviction, in bytes of memory.</summary>
     public double ReloadedBytesPerSecond { get; init; }
-
-    /// <summary>The rate of commands, scripts and transactions that the node takes as a leader or as the hub.</summary>
-    public double JobsPerSecond { get; init; }
-
-    /// <summary>The part of <see cref="JobsPerSecond"/> that the node takes as the hub.</summary>
-    public double HubJobsPerSecond { get; init; }
 
     /// <summary>The age of the last backup; null if the node has no backup schedule.</summary>
     public BackupAge? Backup { get; init; }

@@ -6,7 +6,7 @@ namespace Toystore;
 /// <param name="Cluster">The cluster id.</param>
 /// <param name="Epoch">The epoch of the topology in force.</param>
 /// <param name="Asked">The id of the node that answers.</param>
-/// <param name="Healthy">True if every member answered, and none reports a problem or a wrong clock.</param>
+/// <param name="Healthy">True if the log has a leader, every member answered, and none reports a problem or a wrong clock.</param>
 /// <param name="Summary">The state of the cluster in one sentence, and what to do if something is wrong.</param>
 /// <param name="N">The configured number of copies of each key.</param>
 /// <param name="Copies">The number of copies kept: fewer than configured while the cluster has fewer members.</param>
@@ -36,6 +36,10 @@ public sealed record ClusterStatus(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? Settings { get; init; }
 
+    /// <summary>The log's leader and voters; null until the cluster of an earlier release has been raised.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public LogStatus? Log { get; init; }
+
     /// <summary>The upgrade that can be finished; null if the cluster is at the newest level that the answering node knows.</summary>
     public UpgradeStatus? Upgrade { get; init; }
 
@@ -58,6 +62,22 @@ public sealed record ClusterStatus(
     /// <summary>The regions, the ones that vote, and the local prefixes; null in a cluster without regions.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LayoutStatus? Layout { get; init; }
+}
+
+/// <summary>The replicated log, whose leader runs the cluster's commands.</summary>
+/// <param name="Leader">The id of the leader; null if no member that answered knows one.</param>
+/// <param name="Voters">The ids of the members that keep the log and elect its leader.</param>
+/// <param name="Needed">The number of voters that a write needs: a majority, and at least W.</param>
+public sealed record LogStatus(string? Leader, IReadOnlyList<string> Voters, int Needed)
+{
+    /// <summary>Returns <c>leader</c> or <c>voter</c> for a member's id; null if it is neither.</summary>
+    internal string? RoleOf(string id) =>
+        id == Leader ? "leader"
+        : Voters.Contains(id) ? "voter"
+        : null;
+
+    /// <summary>True if a member is a voter that answers, but does not take the leader's entries yet.</summary>
+    internal bool Awaits(MemberStatus member) => Voters.Contains(member.Id) && member.Node is { Leader: null } or { CannotVote: true };
 }
 
 /// <summary>A database or prefix whose least recently used keys are evicted. The figures are of the whole cluster.</summary>
@@ -246,7 +266,7 @@ public sealed record NodeStatus(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public double SlowWriteSeconds { get; init; }
 
-    /// <summary>True while the node's disk hangs or crawls, and for as long as the node leaves leading to others because of that.</summary>
+    /// <summary>True while the node's disk hangs or crawls, and for 30 seconds after that.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasSlowDisk { get; init; }
 
@@ -254,13 +274,17 @@ public sealed record NodeStatus(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasFullDisk { get; init; }
 
-    /// <summary>True while the node has yet to take back slots that it would lead, after a start or a slow disk.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool IsComingBack { get; init; }
+    /// <summary>The id of the leader that the node follows, or its own if it leads; null if it has none, or is no voter.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Leader { get; init; }
 
-    /// <summary>True while a broken link, or copies that are far behind, keep the node from leading some slots.</summary>
+    /// <summary>True while the node is a voter that has lost its log, or whose disk refuses entries.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool CannotLead { get; init; }
+    public bool CannotVote { get; init; }
+
+    /// <summary>The ids of the owners for which this leader makes writes wait; null if none wait, or the node does not lead.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? LaggingOwners { get; init; }
 
     /// <summary>The address of the node's Redis Sentinel; null if it has none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -295,13 +319,6 @@ public sealed record NodeStatus(
     /// </summary>
     public int SlotsUnknown { get; init; }
 
-    /// <summary>
-    /// Slots whose leaders have yet to confirm that no atomic operation is open, 0 to 16384. That takes some seconds after a restart.
-    /// Meanwhile a <c>GET</c> or <c>SET</c> needs the other owners, or the leader.
-    /// </summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public int SlotsUnconfirmed { get; init; }
-
     /// <summary>The node's use of TLS with the other nodes: <c>accept</c>, <c>prefer</c> or <c>require</c>; null if it has none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? PeerTls { get; init; }
@@ -331,7 +348,7 @@ public sealed record ClockStatus(DateTimeOffset SystemTime, double SkewSeconds)
     /// <summary>True if the time that the node uses has agreed with a majority since the node started.</summary>
     public bool IsConfirmed { get; init; }
 
-    /// <summary>True if the skew is too large, so that the node uses the majority's time and leaves leading to other nodes.</summary>
+    /// <summary>True if the skew is too large, so that the node uses the majority's time.</summary>
     public bool IsCorrected { get; init; }
 
     /// <summary>True if clocks differ too much, and no majority says which is right. The skew is then the largest difference.</summary>
@@ -412,9 +429,9 @@ public sealed record KeptHints(string Holder, string Target, long Count, long By
 /// <param name="StandIns">The ids of the members that take writes in place of unavailable owners, in order.</param>
 public sealed record KeyPlacement(int Slot, IReadOnlyList<string> Owners, IReadOnlyList<string> StandIns)
 {
-    /// <summary>The id of the node that runs the slot's atomic operations; null if the node that was asked reaches none.</summary>
+    /// <summary>The id of the log's leader; null for a local key, or if the node that was asked reaches no leader.</summary>
     public string? Leader { get; init; }
 
-    /// <summary>True if the leader is the hub, which has borrowed the slot for transactions or scripts that use several slots.</summary>
+    /// <summary>Always false.</summary>
     public bool IsBorrowed { get; init; }
 }

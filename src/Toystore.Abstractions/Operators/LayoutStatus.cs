@@ -14,7 +14,7 @@ public sealed record LayoutStatus(
 
 /// <summary>One region of a cluster.</summary>
 /// <param name="Name">The name of the region.</param>
-/// <param name="Role"><c>home</c> (votes, and has the leaders), <c>voter</c>, <c>follower</c> (keeps copies, but does not vote),
+/// <param name="Role"><c>home</c> (votes, and has the leader), <c>voter</c>, <c>follower</c> (keeps copies, but does not vote),
 /// <c>witness</c> (has no clients) or <c>leaving</c>.</param>
 /// <param name="Members">The number of its members.</param>
 /// <param name="MembersUp">The number of its members that answered just now.</param>

@@ -86,7 +86,7 @@ internal static class DrainCommand
         return command;
     }
 
-    // A node that has just restarted does not count for a SET yet, so stopping another would leave the SETs under way without a quorum.
+    // A voter that has just restarted may not count yet, so stopping another would leave the log without a majority.
     private static async Task<bool> AwaitRestartedAsync(
         ToystoreHttpClient cluster,
         ClusterStatus status,
@@ -96,7 +96,7 @@ internal static class DrainCommand
     {
         var time = TimeProvider.System;
         var begun = time.GetTimestamp();
-        while (status.Members.Any(member => member.Id != id && member.Node is { SlotsUnconfirmed: > 0 }))
+        while (status.Members.Any(member => member.Id != id && status.Log?.Awaits(member) == true))
         {
             if (time.GetElapsedTime(begun) >= DefaultTimeout)
             {

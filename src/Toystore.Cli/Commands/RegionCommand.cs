@@ -98,7 +98,7 @@ internal static class RegionCommand
     {
         var names = new Argument<string[]>("NAME")
         {
-            Description = "One to three regions. The first is the home, which has the leaders. A witness comes third.",
+            Description = "One to three regions. The first is the home, which has the leader. A witness comes third.",
             Arity = ArgumentArity.OneOrMore,
         };
         var command = new Command("voters", "Choose the regions that serve global keys.") { names };

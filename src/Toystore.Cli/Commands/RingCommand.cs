@@ -21,7 +21,7 @@ internal static class RingCommand
             {
                 var placement = await client.PlacementAsync(asked, cancellationToken);
                 var nodes = $"owners {string.Join(", ", placement.Owners)}, stand-ins {Names(placement.StandIns)}";
-                await terminal.PrintAsync(json, placement, $"slot {placement.Slot}, {nodes}, leader {LeaderOf(placement)}");
+                await terminal.PrintAsync(json, placement, $"slot {placement.Slot}, {nodes}, leader {placement.Leader ?? "unknown"}");
                 return ExitCode.Done;
             }
 
@@ -50,11 +50,6 @@ internal static class RingCommand
     }
 
     private static string Names(IReadOnlyList<string> names) => names.Count == 0 ? "none" : string.Join(", ", names);
-
-    private static string LeaderOf(KeyPlacement placement) =>
-        placement.Leader is null ? "unknown"
-        : placement.IsBorrowed ? $"{placement.Leader} (the hub)"
-        : placement.Leader;
 
     private static Table Shares(RingStatus ring, ClusterStatus status)
     {

@@ -14,7 +14,7 @@ internal static class StoredCollections
 
     private const string End = "+PONG\r\n";
 
-    // It spans slots, so it leaves the hub's ballots and votes. A request here is split at spaces, so it has none.
+    // A script that spans slots. A request here is split at spaces, so it has none.
     private const string Transfer = "redis.call(ARGV[1],KEYS[1],ARGV[2],-30);redis.call(ARGV[1],KEYS[2],ARGV[2],30)";
 
     private static readonly string Long = new('n', 600);

@@ -98,8 +98,8 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
         ),
         OneOf(
             "redis-master",
-            "The master that Sentinels and CLUSTER name. spread: one that depends on the client's address. hub: the same for all clients, "
-                + "as is needed behind NAT. [default: spread]",
+            "The master that Sentinels and CLUSTER name. spread: one that depends on the client's address. hub: the log's leader for all "
+                + "clients, as is needed behind NAT. [default: spread]",
             ["spread", "hub"],
             (options, choice) => options.RedisMasterIsHub = choice == 1
         ),

@@ -17,6 +17,7 @@ internal static class StatusTables
             Loads(status),
             Gossip(status),
             .. status.Caches is { } caches ? (Table[])[Of(caches)] : [],
+            .. status.Log is { } log ? (Text[])[new($"leader {log.Leader ?? "none"}, voters {string.Join(", ", log.Voters)}")] : [],
             new Text(
                 string.Create(
                     CultureInfo.InvariantCulture,

@@ -48,7 +48,7 @@ internal sealed class StatusWatch(Terminal terminal, StatusSource source, TimeSp
                     )
                 )
                 .Concat(status.Problems?.Select(static problem => $"{problem.Kind} {string.Join(' ', problem.Nodes)}") ?? [])
-                .Prepend($"{status.Asked} {status.Epoch} {status.Healthy}")
+                .Prepend($"{status.Asked} {status.Epoch} {status.Healthy} {status.Log?.Leader}")
         );
 
     private static string MembershipOf(MemberStatus member) =>

@@ -72,6 +72,18 @@ internal sealed class LeaderFinder : IDisposable
         }
     }
 
+    /// <summary>True if a batch has gone unanswered for a while, and no leader has answered since.</summary>
+    public bool IsSilent
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return IsSilentFor(SilentAfter);
+            }
+        }
+    }
+
     /// <summary>True if there is evidence that no leader can commit anything for this node. Only then may requests be merged.</summary>
     public bool IsOutOfReach
     {

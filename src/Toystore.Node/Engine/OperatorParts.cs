@@ -9,7 +9,7 @@ using Toystore.Node.Operators;
 using Toystore.Node.Peers;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
-using Toystore.Node.Voting;
+using Toystore.Storage;
 
 namespace Toystore.Node;
 
@@ -19,7 +19,7 @@ internal sealed class OperatorParts
     private readonly NodeBasis _basis;
     private readonly CopyParts _copies;
     private readonly HealingParts _healing;
-    private readonly FitnessSurvey _fitness;
+    private readonly LogView? _log;
     private readonly MembershipLoop? _membership;
     private readonly IReadOnlyDictionary<string, string> _settings;
     private readonly long _started;
@@ -43,7 +43,8 @@ internal sealed class OperatorParts
         _membership = membership;
         var seams = basis.Seams;
         var cluster = basis.Cluster;
-        _fitness = requests.Fitness;
+        _log = jobs.Log is { } log ? new LogView(log.Log, log.Finder, cluster) : null;
+        Disk = new DiskWatch(seams.Store, seams.Time);
         _settings = basis.Options.SharedValues(cluster.Now.Topology);
         _started = seams.Time.GetTimestamp();
         _vitals = new RecentVitals(() => CountVitals(jobs), seams.Time);
@@ -56,11 +57,22 @@ internal sealed class OperatorParts
             };
         Memory = new NodeMemory(basis.Self, seams.Events, Samples, seams.Time);
         Keys = membership is null ? null : new ClusterKeys(basis.Self, () => cluster.Now.Topology, membership.Keys);
-        View = new ClusterView(() => cluster.Now, peers, membership, Status, healing.Repairs, jobs.Commands, eviction.Caches, seams.Time);
+        View = new ClusterView(
+            () => cluster.Now,
+            peers,
+            membership,
+            Status,
+            healing.Repairs,
+            jobs.Commands,
+            _log,
+            eviction.Caches,
+            seams.Time
+        );
         Inspection = new ClusterInspection(() => cluster.Now, copies.Replica, Memory, peers, requests.Router.Ways, seams.Time);
         if (seams.Meter is { } meter)
         {
-            StoreMetrics.Publish(meter, seams.Store, () => _fitness.HasSlowDisk);
+            StoreMetrics.Publish(meter, seams.Store, () => Disk.IsSlow);
+            _log?.Publish(meter);
             HintMetrics.Publish(meter, copies.Hints, basis.Counters, seams.Time);
             _lags.Publish(meter);
             MoveMetrics.Publish(meter, () => cluster.Now.Topology);
@@ -75,6 +87,8 @@ internal sealed class OperatorParts
     public LoadHistory? Samples { get; }
 
     public NodeMemory Memory { get; }
+
+    public DiskWatch Disk { get; }
 
     /// <summary>The secret keys that members share; null for a node without membership.</summary>
     public ClusterKeys? Keys { get; }
@@ -129,8 +143,11 @@ internal sealed class OperatorParts
         var hints = _copies.Hints;
         var clients = seams.CountClients();
         var status = BaseStatus(seams, _basis.Options, _started, counters, () => _healing.Repairer.Problem ?? WhyNoWrites);
-        return _fitness.AddTo(status) with
+        return (_log?.AddTo(status) ?? status) with
         {
+            SlowWriteSeconds = Disk.SlowestWrite.TotalSeconds,
+            HasSlowDisk = Disk.IsSlow,
+            HasFullDisk = seams.Store.Writable == StoreWrite.Full,
             IsDraining = seams.IsDraining(),
             CannotWrite = seams.CannotWrite(),
             Sentinel = seams.SentinelAddress(),
@@ -157,15 +174,13 @@ internal sealed class OperatorParts
             HintsDelivered = counters.DeliveredHints,
             HintsDropped = counters.DroppedHints,
             SlotsUnknown = _copies.Known.LackingCount,
-            SlotsUnconfirmed = _copies.Replica.Holds.CountUnsureSlots(),
         };
     }
 
     private VitalCounts CountVitals(JobParts jobs)
     {
         // The floors of an idle node may never rise, so the lowest one is reported only while there is data that waits to be swept.
-        var (all, atHub) = jobs.Leader.Jobs;
-        return new VitalCounts(jobs.Reloads.Bytes, all, atHub, _copies.Untidy.AnyAt(_copies.Mint.Reading) ? LowestFloor() : null);
+        return new VitalCounts(jobs.Reloads.Bytes, _copies.Untidy.AnyAt(_copies.Mint.Reading) ? LowestFloor() : null);
     }
 
     private HybridTime? LowestFloor()

@@ -73,6 +73,12 @@ internal sealed class ReplicatedLog(
     /// <summary>The work of this node as the leader; null if it does not lead.</summary>
     public ITenure? Tenure => _tenure;
 
+    /// <summary>True if this node leads, and may reach enough voters to commit.</summary>
+    public bool IsLeading => _tenure is not null && !rank.LacksQuorum();
+
+    /// <summary>The number of elections that this node has won since its start.</summary>
+    public long Takeovers { get; private set; }
+
     /// <summary>The help that this node can give in electing a leader.</summary>
     public Readiness Readiness =>
         _voter switch
@@ -289,7 +295,12 @@ internal sealed class ReplicatedLog(
                     Send(to, message);
                     break;
                 case LogEffect.Elected(var term):
-                    logger.Elected(term);
+                    if (cluster.Now.Topology.Members.Length > 1)
+                    {
+                        logger.Elected(term);
+                    }
+
+                    Takeovers++;
                     elected = term;
                     break;
                 case LogEffect.Deposed:

@@ -34,8 +34,8 @@ internal sealed class QuorumMonitor : IDisposable
         _timer = time.CreateTimer(_ => PingIfInDoubt(), null, Interval / ChecksPerInterval, Interval / ChecksPerInterval);
     }
 
-    /// <summary>Returns true if a member has left a client's command unanswered. That is known seconds before it becomes suspect.</summary>
-    public Func<NodeId, bool> IsSilentLeader { get; init; } = static _ => false;
+    /// <summary>Returns true if a client's command is left unanswered. That is known seconds before a member becomes suspect.</summary>
+    public Func<bool> IsLeaderSilent { get; init; } = static () => false;
 
     /// <summary>The number of members that this node reaches, including itself.</summary>
     public int Reachable => 1 + Others().Count(IsReachable);
@@ -68,14 +68,12 @@ internal sealed class QuorumMonitor : IDisposable
     private bool IsReachable(NodeId member) => _peers.Health(member).IsCountedOn && _missedPings.GetValueOrDefault(member) < MissedPingsMax;
 
     private bool IsInDoubt(NodeId member) =>
-        _peers.Health(member).State is PeerState.Suspect or PeerState.Refusing
-        || _missedPings.ContainsKey(member)
-        || IsSilentLeader(member);
+        _peers.Health(member).State is PeerState.Suspect or PeerState.Refusing || _missedPings.ContainsKey(member);
 
     private void PingIfInDoubt()
     {
         _checksSincePings = Math.Min(_checksSincePings + 1, ChecksPerInterval);
-        if (_checksSincePings == ChecksPerInterval && Others().Any(IsInDoubt))
+        if (_checksSincePings == ChecksPerInterval && (IsLeaderSilent() || Others().Any(IsInDoubt)))
         {
             _checksSincePings = 0;
             foreach (var member in Others())

@@ -19,18 +19,38 @@ internal sealed class ClusterView(
     Func<NodeStatus> self,
     RepairOrders repairs,
     CommandRouter commands,
+    LogView? log,
     MarkedCaches caches,
     TimeProvider time
 ) : IClusterView
 {
     private const int DifferingMax = 16;
+    private const int ElectionLooksMax = 10;
+
+    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(100);
 
     private readonly MemberCalls _calls = new(peers, time);
     private volatile RangesOfRing? _ranges; // clients ask for the ring far more often than it changes
 
+    /// <inheritdoc cref="LogView"/>
+    public LogView Log => log!;
+
     /// <inheritdoc/>
-    public ValueTask<ClusterStatus> StatusAsync(CancellationToken cancellationToken = default) =>
-        StatusAsync(onlyNear: false, cancellationToken);
+    public async ValueTask<ClusterStatus> StatusAsync(CancellationToken cancellationToken = default)
+    {
+        // An election takes a moment after a start or a handover, and is no problem if it is over by then.
+        var status = await StatusAsync(onlyNear: false, cancellationToken);
+        for (var looks = 0; looks < ElectionLooksMax && IsElecting(status); looks++)
+        {
+            await Task.Delay(BetweenLooks, time, cancellationToken);
+            status = await StatusAsync(onlyNear: false, cancellationToken);
+        }
+
+        return status;
+
+        static bool IsElecting(ClusterStatus status) =>
+            status is { Log.Leader: null, Upgrade: null } && status.Members.All(static member => member.Reachable);
+    }
 
     /// <summary>Returns the status of all members, or of those in this node's region as if there were no others.</summary>
     public async ValueTask<ClusterStatus> StatusAsync(bool onlyNear, CancellationToken cancellationToken)
@@ -51,12 +71,14 @@ internal sealed class ClusterView(
         var upgrade = PendingRaise.Of(snapshot.Topology.Level.Number, members, id =>
             NodeId.TryParse(id, out var node) && peers.Health(node).IsOutdated
         );
+        var ofLog = snapshot.Electorate is { } electorate && !onlyNear ? LogView.StatusOf(electorate, members) : null;
+        var lacksLeader = ofLog is { Leader: null };
         var status = new ClusterStatus(
             snapshot.ClusterId.ToString(),
             snapshot.Epoch.ToString(),
             snapshot.Self.ToString(),
-            upgrade is null && !members.Exists(member => member.IsTroubled),
-            upgrade?.Summary ?? Summary(members, wanted, kept),
+            upgrade is null && !lacksLeader && !members.Exists(member => member.IsTroubled),
+            upgrade?.Summary ?? Summary(members, wanted, kept) + (lacksLeader ? " The log has no leader." : ""),
             wanted.Copies,
             kept.Copies,
             kept.Reads,
@@ -66,6 +88,7 @@ internal sealed class ClusterView(
         {
             Level = snapshot.Topology.Level.Number,
             Settings = snapshot.AwaitsRaise ? null : ClusterSetting.Describe(snapshot.Topology.Settings),
+            Log = ofLog,
             Caches = caches.Status(),
             LocalPrefixes = snapshot.Topology.Regions is { HasLocalKeys: true } layout ? layout.LocalPrefixes : null,
             Layout = onlyNear ? null : LayoutReport.Of(snapshot.Topology, members),
@@ -142,11 +165,7 @@ internal sealed class ClusterView(
             snapshot.IsLocal(key.Span) || snapshot.AwaitsRaise || snapshot.IsInheriting
                 ? null
                 : await commands.FindLeaderAsync(slot).WaitAsync(cancellationToken);
-        return new KeyPlacement(slot.Index, Names(snapshot.Ring.Owners(slot)), standIns)
-        {
-            Leader = leader?.Node.ToString(),
-            IsBorrowed = leader?.IsHub == true,
-        };
+        return new KeyPlacement(slot.Index, Names(snapshot.Ring.Owners(slot)), standIns) { Leader = leader?.Node.ToString() };
     }
 
     private async ValueTask<RepairReport> RepairAsync(int? number, bool begins, CancellationToken cancellationToken)

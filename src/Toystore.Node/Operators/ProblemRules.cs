@@ -1,7 +1,6 @@
 using Toystore.Core.Placement;
 using Toystore.Node.Changes;
 using Toystore.Node.Collections;
-using Toystore.Node.Voting;
 using static System.FormattableString;
 
 namespace Toystore.Node.Operators;
@@ -12,7 +11,6 @@ namespace Toystore.Node.Operators;
 internal static class ProblemRules
 {
     private const double FloorStalledSecondsMax = 3600;
-    private const double BusyHubJobsPerSecond = 500;
     private const double LagSecondsMax = 60;
     private const double BackupGraceSeconds = 300;
     private static readonly TimeSpan CertificateNotice = TimeSpan.FromDays(30);
@@ -20,7 +18,9 @@ internal static class ProblemRules
     /// <summary>Returns the problems of a cluster, the most urgent kinds first.</summary>
     public static List<ClusterProblem> Find(ClusterStatus status, Topology topology, DateTimeOffset now) =>
         [
+            .. MissingLeader(status),
             .. UnreachableRegions(status),
+            .. LaggingOwners(status),
             .. WrongClocks(status),
             .. DisputedClocks(status),
             .. SlowDisks(status),
@@ -29,11 +29,50 @@ internal static class ProblemRules
             .. SmallRegions(status),
             .. OverdueBackup(status),
             .. CollectionsThatDoNotFit(status),
-            .. BusyHub(status),
             .. ManyOwnerSets(status, topology),
             .. StalledFloor(status),
             .. UnfinishedUpgrade(status),
         ];
+
+    private static IEnumerable<ClusterProblem> MissingLeader(ClusterStatus status)
+    {
+        if (status.Log is not { Leader: null } log)
+        {
+            yield break;
+        }
+
+        var able = status.Members.Where(static member => member.Node is { CannotVote: false }).Select(static member => member.Id);
+        var missing = log.Voters.Except(able).ToList();
+        var left = log.Voters.Count - missing.Count;
+        var effect =
+            status.Settings?.GetValueOrDefault("without-majority") == "refuse"
+                ? "Atomic operations and Redis commands are refused."
+                : "Atomic operations are refused.";
+        yield return left < log.Needed
+            ? new(
+                ClusterProblem.NoMajority,
+                missing,
+                Invariant($"The log needs {log.Needed} of its {log.Voters.Count} voters, and {status.Asked} finds {left}. {effect}"),
+                $"Start {string.Join(", ", missing)}, or check the network and the disks. If a majority is lost for good, see `toystore topology force`."
+            )
+            : new(
+                ClusterProblem.NoLeader,
+                [],
+                "No voter leads the log, so commands wait or fail.",
+                "An election takes a few seconds. If this lasts, check the links between the voters, their disks, and `toystore events`."
+            );
+    }
+
+    private static IEnumerable<ClusterProblem> LaggingOwners(ClusterStatus status) =>
+        from member in status.Members
+        let owners = member.Node?.LaggingOwners
+        where owners is not null
+        select new ClusterProblem(
+            ClusterProblem.LaggingOwners,
+            owners,
+            $"Writes wait, because they come faster than {string.Join(", ", owners)} can store them.",
+            "Check the disks and the processors there, and the links from the leader. If the load is meant to last, add nodes."
+        );
 
     private static IEnumerable<ClusterProblem> UnreachableRegions(ClusterStatus status) =>
         from region in status.Layout?.Regions ?? []
@@ -74,7 +113,7 @@ internal static class ProblemRules
         select new ClusterProblem(
             ClusterProblem.ClockSkew,
             [member.Id],
-            $"The clock of {member.Id} is {Figures.Duration(Math.Abs(skew))} {(skew > 0 ? "ahead" : "behind")}. The node uses the cluster's time instead, and leads only where no other node can.",
+            $"The clock of {member.Id} is {Figures.Duration(Math.Abs(skew))} {(skew > 0 ? "ahead" : "behind")}. The node uses the cluster's time instead.",
             "Fix NTP on its machine (`timedatectl` shows the state). The node recovers without a restart."
         );
 
@@ -97,15 +136,13 @@ internal static class ProblemRules
         from member in status.Members
         where member.Node is { HasSlowDisk: true }
         let seconds = member.Node!.SlowWriteSeconds
-        let isStillSlow = seconds >= DiskSpeed.Slow.TotalSeconds
+        let isStillSlow = seconds >= DiskWatch.Slow.TotalSeconds
         select new ClusterProblem(
             ClusterProblem.SlowDisk,
             [member.Id],
-            (
-                isStillSlow
-                    ? $"The disk of {member.Id} is slow: a write takes {Figures.Duration(seconds)}."
-                    : $"The disk of {member.Id} was slow."
-            ) + (member.Node!.IsComingBack ? " Other nodes lead its slots until it has been fast for a while." : ""),
+            isStillSlow
+                ? $"The disk of {member.Id} is slow: a write takes {Figures.Duration(seconds)}."
+                : $"The disk of {member.Id} was slow a moment ago.",
             "Check the disk's latency and its I/O limits, or replace it. The node recovers without a restart."
         );
 
@@ -157,24 +194,6 @@ internal static class ProblemRules
             ),
             "Give it more memory, add nodes, or trim the largest collections."
         );
-
-    private static IEnumerable<ClusterProblem> BusyHub(ClusterStatus status)
-    {
-        var all = VitalsOf(status).Sum(static node => node.Vitals.JobsPerSecond);
-        var ordersAll = status.Settings?.GetValueOrDefault("order") == "all";
-        return from node in VitalsOf(status)
-            let rate = node.Vitals.HubJobsPerSecond
-            where status.Members.Count > 1 && rate >= BusyHubJobsPerSecond && rate > all / 2
-            select new ClusterProblem(
-                ClusterProblem.BusyHub,
-                [node.Id],
-                Invariant(
-                    $"The hub, {node.Id}, runs {100 * rate / all:0}% of the commands that need a leader ({rate:N0} per second). More nodes will not make them faster."
-                ),
-                "Give the keys of each transaction or script one hash tag, as in {cart:17}:items and {cart:17}:total."
-                    + (ordersAll ? " If pipelines need no order across slots, run `toystore cluster set order slot`." : "")
-            );
-    }
 
     private static IEnumerable<ClusterProblem> ManyOwnerSets(ClusterStatus status, Topology topology)
     {

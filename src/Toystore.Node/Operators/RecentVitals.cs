@@ -36,11 +36,9 @@ internal sealed class RecentVitals(Func<VitalCounts> read, TimeProvider time)
         {
             FloorStalledSeconds = time.GetElapsedTime(_floorSince, now).TotalSeconds,
             ReloadedBytesPerSecond = (counts.ReloadedBytes - before.ReloadedBytes) / seconds,
-            JobsPerSecond = (counts.Jobs - before.Jobs) / seconds,
-            HubJobsPerSecond = (counts.HubJobs - before.HubJobs) / seconds,
         };
     }
 }
 
-/// <summary>A node's totals since its start, and the lowest floor of its slots, which is null if nothing waits to be purged.</summary>
-internal readonly record struct VitalCounts(long ReloadedBytes, long Jobs, long HubJobs, HybridTime? LowestFloor);
+/// <summary>A node's reloads since its start, and the lowest floor of its slots, which is null if nothing waits to be purged.</summary>
+internal readonly record struct VitalCounts(long ReloadedBytes, HybridTime? LowestFloor);

@@ -6,7 +6,7 @@ namespace Toystore.Node.Operators;
 /// </summary>
 /// <remarks>
 /// The time limit is for a node that cannot get there, such as the only one that runs. It would otherwise get no clients for its stale
-/// reads. The limit allows for a new address that DNS and gossip each cache for 30 s, and for the confirmation of the slots.
+/// reads. The limit allows for a new address that DNS and gossip each cache for 30 s, and for an election.
 /// </remarks>
 internal static class Settling
 {
@@ -52,11 +52,8 @@ internal static class Settling
             return $"{holder.Id} still delivers the writes that this node has missed.";
         }
 
-        return node switch
-        {
-            { SlotsUnknown: > 0 } => "This node still refills its disk.",
-            { SlotsUnconfirmed: > 0 } => "The leaders have yet to confirm this node's slots.",
-            _ => node.Problem,
-        };
+        return node.SlotsUnknown > 0 ? "This node still refills its disk."
+            : status.Log?.Awaits(self) == true ? "This node has yet to catch up with the log."
+            : node.Problem;
     }
 }

@@ -37,6 +37,9 @@ internal sealed class Backlog
     /// <summary>The weight of all records that were ever sealed here. It is where the next part begins.</summary>
     public long End { get; private set; }
 
+    /// <summary>The weight of the records in <see cref="Sealed"/>.</summary>
+    public long Weight { get; private set; }
+
     /// <summary>The end of the records at the last cut. Those before it that are still here have had their chance to be stored.</summary>
     public long CutAt { get; private set; }
 
@@ -120,6 +123,7 @@ internal sealed class Backlog
     {
         Sealed.Add(new SealedPart(part, firstIndex, End));
         End += part.Weight;
+        Weight += part.Weight;
     }
 
     /// <summary>
@@ -133,6 +137,7 @@ internal sealed class Backlog
             .OrderBy(static each => (each.Part.Number, each.Part.Slot.Index, each.Part.Offset))
             .ToList();
         Sealed.Clear();
+        Weight = 0;
         replayed.ForEach(each => Add(each.Part, each.FirstIndex));
     }
 
@@ -145,6 +150,7 @@ internal sealed class Backlog
     {
         CutAt = end;
         Sealed.RemoveAll(each => stored.Contains(each.Start));
+        Weight = Sealed.Sum(static each => (long)each.Part.Weight);
         foreach (ref var each in CollectionsMarshal.AsSpan(Sealed)[..PlaceOf(end)])
         {
             if (each.FirstIndex < index)

@@ -1,3 +1,4 @@
+using Toystore.Core;
 using Toystore.Core.Clocks;
 using Toystore.Node.Jobs;
 using Toystore.Node.Logs;
@@ -29,6 +30,12 @@ internal sealed class Tenure(
 
     /// <summary>The number of keys in memory.</summary>
     public int HotKeys => keys.Count;
+
+    /// <inheritdoc cref="WriteBehind.BacklogBytes"/>
+    public long BacklogBytes => behind.BacklogBytes;
+
+    /// <inheritdoc cref="WriteBehind.LaggingOwners"/>
+    public List<NodeId> LaggingOwners => behind.LaggingOwners;
 
     /// <summary>Runs a try of a batch, or finds its replies. Safe to call from any thread.</summary>
     public ValueTask<BatchAnswer> RunAsync(BatchTry named, Job[] jobs, Deadline deadline)

@@ -78,6 +78,13 @@ internal sealed class WriteBehind
     /// </summary>
     public bool IsBehind { get; private set; }
 
+    /// <summary>The owners for which writes wait; none unless <see cref="IsBehind"/>. Safe to read from any thread.</summary>
+    public List<NodeId> LaggingOwners =>
+        IsBehind ? [.. _streams.Values.Where(stream => IsLagging(_cluster.Now, stream)).Select(static stream => stream.Owner)] : [];
+
+    /// <summary>The weight of the sealed records that the log still has. Safe to read from any thread.</summary>
+    public long BacklogBytes => _backlog.Weight;
+
     /// <summary>True if <see cref="RefusalIn"/> may refuse anything.</summary>
     public bool MayRefuse { get; private set; }
 
@@ -197,11 +204,8 @@ internal sealed class WriteBehind
             }
 
             MayRefuse |= stream.IsFull;
-            if (now.Voters.Ring.Involves(stream.Owner))
-            {
-                failing += stream.IsWorking ? 0 : 1;
-                lagging += stream.IsWorking && LagOf(stream) > LagMax ? 1 : 0;
-            }
+            failing += !stream.IsWorking && now.Voters.Ring.Involves(stream.Owner) ? 1 : 0;
+            lagging += IsLagging(now, stream) ? 1 : 0;
         }
 
         IsBehind = lagging > 0 && lagging + failing > now.Topology.Quorums.Copies - now.Topology.Quorums.Writes;
@@ -210,6 +214,9 @@ internal sealed class WriteBehind
 
     /// <summary>Returns the earlier of two times.</summary>
     public static Deadline? Earlier(Deadline? one, Deadline? other) => one is null || other?.Timestamp < one.Value.Timestamp ? other : one;
+
+    private bool IsLagging(ClusterSnapshot now, RecordStream stream) =>
+        LagOf(stream) > LagMax && stream.IsWorking && now.Voters.Ring.Involves(stream.Owner);
 
     private long LagOf(RecordStream stream) => (IsPaused ? _pause!.End : _backlog.End) - Math.Max(stream.Passed, _backlog.CutAt);
 

@@ -45,21 +45,7 @@ internal sealed class FitnessSurvey(
     /// <summary>Completes when the node knows whether it leads after its start.</summary>
     public Task Surveyed => _surveyed.Task;
 
-    /// <inheritdoc cref="NodeStatus.HasSlowDisk"/>
-    public bool HasSlowDisk => _disk.IsSlow || _cause == ComebackCause.SlowDisk;
-
     private bool IsDiskFull => store.Writable == StoreWrite.Full;
-
-    /// <summary>Returns a status with what the surveys of other members need to know of this node.</summary>
-    public NodeStatus AddTo(NodeStatus status) =>
-        status with
-        {
-            SlowWriteSeconds = _disk.SlowestWrite.TotalSeconds,
-            HasSlowDisk = HasSlowDisk,
-            HasFullDisk = IsDiskFull,
-            IsComingBack = _cause != ComebackCause.None,
-            CannotLead = leaders.Detours is not null || fitness.CatchUp.IsBehind,
-        };
 
     /// <inheritdoc/>
     protected override async Task WorkAsync()
@@ -92,20 +78,20 @@ internal sealed class FitnessSurvey(
     }
 
     private static bool IsAbleToLead(NodeStatus status) =>
-        status is { Problem: null, CannotWrite: false, CannotLead: false, Clock: not { IsCorrected: true } };
+        status is { Problem: null, CannotWrite: false, Clock: not { IsCorrected: true } };
 
     // Two nodes that are both coming back must not leave a slot to each other.
-    private static bool IsReady(NodeStatus status) => status is { IsComingBack: false, UptimeSeconds: >= WarmSeconds };
+    private static bool IsReady(NodeStatus status) => status is { UptimeSeconds: >= WarmSeconds };
 
     private async Task SurveyAsync(TimeSpan timeout)
     {
         var slowest = _disk.SlowestWrite;
         var reports = await memberReports.AskAsync(timeout).WaitAsync(Stopping);
         _nextSurvey = Deadline.After(BetweenSurveys, time);
-        var resigned = reports.Where(static report => report.Status is { CannotLead: true, Problem: null });
+        var resigned = reports.Where(static report => report.Status is { CannotVote: true, Problem: null });
         fitness.ResignedMembers = [.. resigned.Select(static report => report.Member)];
 
-        var able = reports.FindAll(report => IsAbleToLead(report.Status) && MayLeadInstead(report.Member));
+        var able = reports.FindAll(report => leaders.CanReach(report.Member) && IsAbleToLead(report.Status) && MayLeadInstead(report.Member));
         var isSlow = _disk.IsSlow;
         _successors =
         [

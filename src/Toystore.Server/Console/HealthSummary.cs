@@ -111,7 +111,12 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
 
         foreach (var problem in status.Problems ?? [])
         {
-            var severity = problem.Kind == ClusterProblem.ManyOwnerSets ? Weight.Good : Weight.Warning;
+            var severity = problem.Kind switch
+            {
+                ClusterProblem.NoMajority or ClusterProblem.NoLeader => Weight.Bad,
+                ClusterProblem.ManyOwnerSets => Weight.Good,
+                _ => Weight.Warning,
+            };
             findings.Add(new Finding(severity, $"{problem.Summary} {problem.Remedy}", PageOf(problem)));
         }
 
@@ -158,16 +163,11 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
     {
         var up = status.Members.Count - away;
         var left = Math.Max(0, status.Copies - away);
-        var hasMajority = 2 * left > status.Copies;
-        if (hasMajority && left >= Math.Max(status.R, status.W))
+        if (left >= Math.Max(status.R, status.W))
         {
             return new(Weight.Warning, $"Some keys have only {left} of {status.Copies} copies for now. Reads and writes continue.", "ring");
         }
 
-        var needsMajority =
-            status.Settings?.GetValueOrDefault("without-majority") == "refuse"
-                ? "Atomic operations and Redis commands"
-                : "Atomic operations";
         string?[] sentences =
         [
             up == 1 ? $"{status.Asked} reaches no other node." : $"Some keys may have only {left} of {status.Copies} copies within reach.",
@@ -175,7 +175,6 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
             : left < status.W ? "Stand-ins accept writes."
             : null,
             left < status.R ? $"Reads with R = {status.R} {(up < status.R ? "are" : "may be")} refused." : null,
-            hasMajority ? null : $"{needsMajority} {(2 * up <= status.Copies ? "are" : "may be")} refused.",
         ];
         return new(Weight.Bad, string.Join(' ', sentences.OfType<string>()), "ring");
     }
@@ -188,7 +187,7 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
         var left = voters - layout.Regions.Sum(region => Math.Min(voting.VotersIn(region.Name), region.Members - region.MembersUp));
         if (2 * left <= voters)
         {
-            var text = $"Some global keys may have only {left} of {voters} voters within reach, which is too few for atomic operations.";
+            var text = $"Some global keys may have only {left} of their {voters} copies in the voting regions within reach.";
             findings.Add(new Finding(Weight.Bad, text, "nodes"));
         }
 

@@ -34,11 +34,11 @@ internal static class Outcomes
             _ => null,
         };
 
-    /// <summary>Returns a sentence that says who leads the slot of a key.</summary>
+    /// <summary>Returns a sentence that says who runs the commands on a key.</summary>
     public static string SayLeader(KeyPlacement placement) =>
-        placement.Leader is null ? "No leader can be reached for its atomic operations."
-        : placement.IsBorrowed ? $"Its leader is the hub, {placement.Leader}, which has borrowed the slot for transactions across slots."
-        : $"Its leader is {placement.Leader}, which runs its atomic operations.";
+        placement.Leader is null
+            ? "No leader can be reached for its atomic operations."
+            : $"The log's leader, {placement.Leader}, runs its atomic operations.";
 
     /// <summary>Returns the reason why a read failed, in a sentence; null if it did not fail.</summary>
     public static string? Say(ReadOutcome outcome) =>

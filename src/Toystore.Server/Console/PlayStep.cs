@@ -51,8 +51,13 @@ internal sealed record PlayStep(string Sentence, string Link, string Page)
         "How conflicts are detected",
         "docs/http#the-context-what-you-have-seen"
     );
+    public static readonly PlayStep Leader = new(
+        "One node leads the log: it runs the commands, and a majority of the voters stores each write. If it is cut off, another takes over.",
+        "The log",
+        "docs/protocols/log"
+    );
     public static readonly PlayStep Atomic = new(
-        "Counters and locks are atomic, so they need a majority of a key's owners. During a partition, the side without that majority refuses them, while plain writes continue.",
+        "Counters and locks are atomic, so they need the leader and a majority of the voters. During a partition, the side without that majority refuses them, while plain writes continue.",
         "Atomic operations",
         "docs/guarantees#atomic-operations"
     );
@@ -104,6 +109,7 @@ internal sealed record PlayStep(string Sentence, string Link, string Page)
         Healing,
         Away,
         Siblings,
+        Leader,
         Atomic,
         Sight,
         Delete,
@@ -113,6 +119,16 @@ internal sealed record PlayStep(string Sentence, string Link, string Page)
         Unlinked,
         Cart,
     ];
+
+    /// <summary>Returns the sentences that say who leads and who votes. <paramref name="former"/>: the leader before; null if none.</summary>
+    public static string SayLeader(LogStatus log, string? former)
+    {
+        var leading =
+            log.Leader is null ? "No node leads now."
+            : former is null ? $"{log.Leader} leads."
+            : $"{log.Leader} has taken over from {former}.";
+        return $"{leading} Voters: {string.Join(", ", log.Voters)}. A write needs {Figures.Count(log.Needed)} of them.";
+    }
 
     /// <summary>Returns the situation that the cluster is in now.</summary>
     /// <param name="sides">The ids of the nodes, grouped by which nodes still reach each other.</param>

@@ -7,8 +7,8 @@ namespace Toystore.Server.Resp;
 
 /// <summary>
 /// Chooses the member that a Redis Cluster client or a Sentinel client is sent to as its master. Every node makes the same choice for a
-/// client's address, and clients spread over the members (docs/decisions/0014-one-shard-for-redis-clients.md). If the master is the hub,
-/// all clients count as one.
+/// client's address, and clients spread over the members (docs/decisions/0014-one-shard-for-redis-clients.md). With
+/// <c>--redis-master hub</c> all clients count as one, and are sent to the log's leader.
 /// </summary>
 /// <param name="cluster">The cluster.</param>
 /// <param name="options">The options of the listener.</param>
@@ -38,13 +38,14 @@ internal sealed class RedisNodes(IClusterView cluster, RespDoorOptions options, 
             }
         }
 
-        var hubs = MasterIsHub ? node?.HubOrder : null;
+        var leader = MasterIsHub && node is not null ? await node.FindLeaderAsync() : null;
         return
         [
             .. nodes
                 .OrderBy(static each => each.IsSuspect)
                 .ThenBy(each => avoided?.Contains(each.Id) == true)
-                .ThenBy(each => hubs?.IndexOf(each.Id))
+                .ThenBy(each => each.Id != leader)
+                .ThenBy(each => MasterIsHub ? nodes.IndexOf(each) : 0) // the order in which voters stand for election
                 .ThenBy(each => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes($"{ClientOf(session)} {each.Id}"))),
         ];
     }

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using Toystore.EndToEnd.Dev;
 using Toystore.EndToEnd.Processes;
@@ -29,7 +30,7 @@ public sealed class PlayTests : LocalClusterTests
         await WriteAsync(visit, "n5", "tea, sugar");
         await visit.SeesAsync("Each side has its own value");
         await UntilNodesSeeAsync(visit, alive: 8, dead: 12);
-        await visit.SeesAsync("The owners of these two keys are ");
+        await visit.SeesAsync(visit.Page.GetByText(new Regex("^n[345] (leads|has taken over)")));
         await UseAsync(visit, "n5", "Draw a number", "Your number is 2.");
         await UseAsync(visit, "n5", "Take the lock", "You hold the lock");
         await UseAsync(visit, "n1", "Draw a number", "Refused: this node cannot reach a majority");
@@ -63,6 +64,12 @@ public sealed class PlayTests : LocalClusterTests
         await visit.Button("Heal").ClickAsync();
         await visit.SeesAsync(Side(visit, "n5").GetByText("Nothing there."));
         await visit.SeesAsync(Side(visit, "n1").GetByText("Nothing there."));
+
+        await UntilNodesSeeAsync(visit, alive: 20, dead: 0);
+        await visit.PressAsync("Cut off the leader");
+        await UntilNodesSeeAsync(visit, alive: 12, dead: 8);
+        await visit.SeesAsync(" has taken over from ");
+        await visit.Button("Heal").ClickAsync();
 
         await UntilNodesSeeAsync(visit, alive: 20, dead: 0);
         await visit.PressAsync("Add a node");

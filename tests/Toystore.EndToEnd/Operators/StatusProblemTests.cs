@@ -8,7 +8,7 @@ namespace Toystore.EndToEnd.Operators;
 /// <summary>Real nodes with a wrong clock or an old certificate, and what <c>toystore status</c> says about them.</summary>
 public sealed class StatusProblemTests : RealProcessTests
 {
-    private const int Locks = 30; // so that each node leads some
+    private const int Locks = 30;
 
     private string ClockFile => Path.Combine(Root, "clock");
 

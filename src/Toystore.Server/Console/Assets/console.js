@@ -10,7 +10,7 @@ window.toystore = (() => {
   };
 
   // shown.picture: { members, ranges: [[first slot, owner, owner, ...], ...], moves: { range: [owner, ...] } }, owners by their number among the members.
-  // shown.marked: a slot to point at, or null. shown.chosen: a member whose slots alone have a colour, or null for all, each in that of its usual leader.
+  // shown.marked: a slot to point at, or null. shown.chosen: a member whose slots alone have a colour, or null for all, each in that of its first owner.
   function draw(canvas, { picture, marked, chosen }) {
     const { middle, height, radiusOf, angleOf } = geometry(canvas), scale = window.devicePixelRatio || 1;
     canvas.width = canvas.height = canvas.clientWidth * scale;

@@ -18,7 +18,7 @@ public sealed class StatusTablesTests
         var status = Well with
         {
             Warnings = ["Settings differ."],
-            Problems = [new(ClusterProblem.BusyHub, [], "n1 is busy.", "Add tags.")],
+            Problems = [new(ClusterProblem.LaggingOwners, [], "n1 is busy.", "Add tags.")],
         };
 
         Assert.Equal(["All is well.", "Settings differ.", "n1 is busy.", "  Remedy: Add tags."], LinesAboveTheTables(status));

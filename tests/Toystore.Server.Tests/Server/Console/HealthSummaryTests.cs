@@ -103,25 +103,22 @@ public sealed class HealthSummaryTests
     }
 
     [Theory]
-    [InlineData(
-        5,
-        1,
-        "n1 reaches no other node. Writes with W = 2 are refused. Reads with R = 2 are refused. Atomic operations are refused."
-    )]
-    [InlineData(
-        3,
-        1,
-        "n1 reaches no other node. Writes with W = 2 are refused. Reads with R = 2 are refused. Atomic operations are refused."
-    )]
-    [InlineData(
-        5,
-        3,
-        "Some keys may have only 1 of 3 copies within reach. Stand-ins accept writes. Reads with R = 2 may be refused. Atomic operations may be refused."
-    )]
+    [InlineData(5, 1, "n1 reaches no other node. Writes with W = 2 are refused. Reads with R = 2 are refused.")]
+    [InlineData(3, 1, "n1 reaches no other node. Writes with W = 2 are refused. Reads with R = 2 are refused.")]
+    [InlineData(5, 3, "Some keys may have only 1 of 3 copies within reach. Stand-ins accept writes. Reads with R = 2 may be refused.")]
     public void Stand_ins_are_said_to_accept_writes_only_if_enough_nodes_are_within_reach(int members, int up, string text)
     {
         var nodes = Enumerable.Range(1, members).Select(i => i <= up ? Up($"n{i}") : Up($"n{i}") with { Reachable = false, Node = null });
         Assert.Equal(new(Weight.Bad, text, "ring"), HealthSummary.Of(Cluster([.. nodes]), Settled).Findings[0]);
+    }
+
+    [Theory]
+    [InlineData(ClusterProblem.NoMajority)]
+    [InlineData(ClusterProblem.NoLeader)]
+    public void Clients_are_not_said_to_be_served_while_the_log_has_no_leader(string kind)
+    {
+        var status = Cluster(Up("n1"), Up("n2"), Up("n3")) with { Problems = [new(kind, [], "None leads.", "Wait.")] };
+        Assert.Equal("Some requests may fail.", HealthSummary.Of(status, Settled).Sentence);
     }
 
     [Fact]

@@ -21,7 +21,7 @@ public sealed class NodeConditionTests
     [InlineData("n1", "has a problem")]
     [InlineData("n2", "up")]
     public void A_problem_marks_only_the_member_that_it_names(string named, string words) =>
-        Assert.Equal(words, Of(Sound, new ClusterProblem(ClusterProblem.BusyHub, [named], "Busy.", "Use hash tags.")).Words);
+        Assert.Equal(words, Of(Sound, new ClusterProblem(ClusterProblem.LaggingOwners, [named], "Behind.", "Check its disk.")).Words);
 
     private static NodeCondition Of(NodeStatus? node, params ClusterProblem[] problems)
     {

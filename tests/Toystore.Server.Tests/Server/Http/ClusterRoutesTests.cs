@@ -51,7 +51,7 @@ public sealed class ClusterRoutesTests
         await using var door = await Door.OpenAsync();
         var reply = await door.SendTarget("GET", "/v1/cluster/keys/a%2F..//b");
         Assert.Equal(
-            ("""{"slot":42,"owners":["n1"],"standIns":["n2"],"leader":null,"isBorrowed":false}""", "a/..//b"),
+            ("""{"slot":42,"owners":["n1"],"standIns":["n2"],"leader":null}""", "a/..//b"),
             (reply.Text, door.Cluster.LastKey.ToString())
         );
         await door.SendTarget("GET", "/v1/cluster/keys/?key=%00");

@@ -5,7 +5,7 @@ namespace Toystore.Tests.Server.Http;
 /// <summary>What <c>/health/ready?settled=true</c> waits for at n1, ten seconds after its start.</summary>
 public sealed class SettlingTests
 {
-    private static readonly NodeStatus Well = new("1", 1, 10, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, "fsync", null);
+    private static readonly NodeStatus Well = new("1", 1, 10, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, "fsync", null) { Leader = "n2" };
 
     [Fact]
     public void A_node_has_settled_when_all_live_members_count_on_it()
@@ -28,7 +28,8 @@ public sealed class SettlingTests
     public void A_node_waits_until_it_has_caught_up_and_takes_writes()
     {
         Assert.StartsWith("n2 still delivers", Problem(Well, Well with { Hints = [new("n1", 5, 500, 9)] }, Well), StringComparison.Ordinal);
-        Assert.StartsWith("The leaders", Problem(Well with { SlotsUnconfirmed = 1 }, Well, Well), StringComparison.Ordinal);
+        Assert.EndsWith("catch up with the log.", Problem(Well with { Leader = null }, Well, Well), StringComparison.Ordinal);
+        Assert.EndsWith("catch up with the log.", Problem(Well with { CannotVote = true }, Well, Well), StringComparison.Ordinal);
         Assert.StartsWith("This node still refills", Problem(Well with { SlotsUnknown = 1 }, Well, Well), StringComparison.Ordinal);
         Assert.Equal("It refuses writes.", Problem(Well with { Problem = "It refuses writes." }, Well, Well));
     }
@@ -47,6 +48,7 @@ public sealed class SettlingTests
                     Membership = new(node is null ? silentState : "alive", 9, null),
                 }
         );
-        return Settling.Problem(new ClusterStatus("", "a.1", "n1", true, "", 3, 3, 2, 2, [.. members]), callers.Split(' '));
+        var status = new ClusterStatus("", "a.1", "n1", true, "", 3, 3, 2, 2, [.. members]) { Log = new("n2", ["n1", "n2", "n3"], 2) };
+        return Settling.Problem(status, callers.Split(' '));
     }
 }

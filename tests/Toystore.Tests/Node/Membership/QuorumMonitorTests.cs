@@ -42,7 +42,7 @@ public sealed class QuorumMonitorTests
         TestCluster.Run(new ClusterShape(Members: 5), static async cluster =>
         {
             var engine = cluster.Nodes[0].Engine;
-            using var monitor = new QuorumMonitor(engine.Current, engine.Peers, cluster.Time) { IsSilentLeader = static _ => true };
+            using var monitor = new QuorumMonitor(engine.Current, engine.Peers, cluster.Time) { IsLeaderSilent = static () => true };
             cluster.Isolate(0, Passage.LoseRequest);
             await cluster.PassAsync(2300);
             Assert.Equal(1, monitor.Reachable);

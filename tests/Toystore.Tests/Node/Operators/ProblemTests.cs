@@ -69,25 +69,20 @@ public sealed class ProblemTests
             await AssertNoneAsync(cluster);
         });
 
-    [Theory]
-    [InlineData("b", 60, true)]
-    [InlineData("b", 1, false)]
-    [InlineData("{a}b", 60, false)]
-    public void Only_many_transactions_across_slots_make_a_busy_hub(string other, int hundreds, bool isBusy) =>
-        TestCluster.Run(Three, async cluster =>
+    [Fact]
+    public void A_disk_that_crawls_is_named_until_it_has_been_fast_for_a_while() => TestCluster.Run(Three, async cluster =>
         {
-            for (var i = 0; i < hundreds; i++)
-            {
-                await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => cluster.ExecAsync(1, "incr a", $"incr {other}")));
-            }
+            var writeTime = TimeSpan.FromMilliseconds(700);
+            cluster.Nodes[1].Store.MeasureWrites = () => writeTime;
+            await cluster.PassAsync(500);
+            await AssertNoneAsync(cluster);
+            await cluster.PassAsync(1000);
+            await AssertOneAsync(cluster, ClusterProblem.SlowDisk, "The disk of n2 is slow: a write takes 700 ms.", "latency");
 
-            await cluster.PassAsync(10_000);
-            if (isBusy)
-            {
-                Assert.True((await AssertOneAsync(cluster, ClusterProblem.BusyHub, "n1, runs 100%", "hash tag")).Healthy);
-                await cluster.PassAsync(Minute);
-            }
-
+            writeTime = TimeSpan.Zero;
+            await cluster.PassAsync(3000);
+            await AssertOneAsync(cluster, ClusterProblem.SlowDisk, "The disk of n2 was slow", "latency");
+            await cluster.PassAsync(30_000);
             await AssertNoneAsync(cluster);
         });
 

@@ -1,0 +1,74 @@
+using System.Diagnostics.Metrics;
+using Toystore.Core;
+using Toystore.Core.Logs;
+using Toystore.Node.Clients;
+using Toystore.Node.Cluster;
+using Toystore.Node.Logs;
+using Toystore.Node.Running;
+
+namespace Toystore.Node.Operators;
+
+/// <summary>The log as this node sees it, for operators and for clients that want its leader. Safe to call from any thread.</summary>
+internal sealed class LogView(ReplicatedLog log, LeaderFinder finder, CurrentCluster cluster)
+{
+    /// <inheritdoc cref="LeaderFinder.IsSilent"/>
+    public bool IsLeaderSilent => finder.IsSilent;
+
+    private Tenure? Tenure => log.Tenure as Tenure;
+
+    /// <summary>Returns the state of the log according to the members that have answered.</summary>
+    public static LogStatus StatusOf(Electorate electorate, List<MemberStatus> members)
+    {
+        // A leader that has stepped down knows that before its followers. One that was deposed is the last to know.
+        var named =
+            from member in members
+            where member.Node?.Leader is not null
+            group member by member.Node!.Leader into followers
+            where !members.Exists(member => member.Id == followers.Key && member.Node is { } node && node.Leader != member.Id)
+            orderby followers.Count() descending
+            select followers.Key;
+        return new LogStatus(named.FirstOrDefault(), NamesOf(electorate.Voters.Members), electorate.CommitQuorum);
+    }
+
+    /// <summary>Returns the leader, or during an election perhaps the last one; null if none is found within a moment.</summary>
+    public async ValueTask<NodeId?> FindLeaderAsync() =>
+        cluster.Now.Electorate is null ? null : (log.Leader ?? (await finder.FindAsync())?.Leader)?.Node;
+
+    /// <summary>Returns a node's status with its part in the log.</summary>
+    public NodeStatus AddTo(NodeStatus status)
+    {
+        var now = cluster.Now;
+        if (now.Electorate?.Voters.Members.Contains(now.Self) != true)
+        {
+            return status;
+        }
+
+        return status with
+        {
+            Leader = log.Tenure is not null && !log.IsLeading ? null : log.Leader?.Node.ToString(),
+            CannotVote = log.Readiness != Readiness.Ready,
+            LaggingOwners = Tenure?.LaggingOwners is [_, ..] owners ? NamesOf(owners) : null,
+        };
+    }
+
+    /// <summary>Creates the instruments.</summary>
+    public void Publish(Meter meter)
+    {
+        meter.CreateObservableGauge("toystore.leader.active", () => log.IsLeading ? 1L : 0, "{leader}", "1 while this node leads the log.");
+        meter.CreateObservableCounter("toystore.leader.takeovers", () => log.Takeovers, "{term}", "Elections that this node has won.");
+        meter.CreateObservableGauge(
+            "toystore.leader.backlog",
+            () => Tenure?.BacklogBytes ?? 0,
+            "By",
+            "Records that the leader keeps until enough owners have stored them."
+        );
+        meter.CreateObservableGauge(
+            "toystore.leader.stalled",
+            () => Tenure?.LaggingOwners is [_, ..] ? 1L : 0,
+            "{leader}",
+            "1 while writes wait for owners that lag."
+        );
+    }
+
+    private static List<string> NamesOf(IEnumerable<NodeId> nodes) => [.. nodes.Order().Select(static node => node.ToString())];
+}
