@@ -36,41 +36,60 @@ internal sealed class OutsideDelivery(
 
     protected override async Task WorkAsync()
     {
-        while (true)
+        try
         {
-            await Task.Delay(Pause, time, Stopping);
-            var records = outside.List();
-            if (records.Count == 0 && !outside.HasOverflowed)
+            while (true)
             {
-                await Wakeup.WaitAsync();
+                await Task.Delay(Pause, time, Stopping);
+                await DeliverListedAsync();
             }
-            else if (!await TryDeliverAsync(records))
-            {
-                await Task.Delay(AfterFailure, time, Stopping);
-            }
+        }
+        finally
+        {
+            outside.Waits.Stop();
         }
     }
 
-    // The log refuses records whose owners cannot store them, and those must not hold up the others.
-    private async Task<bool> TryDeliverAsync(List<OutsideVersions.Unlogged> listed)
+    private async Task DeliverListedAsync()
+    {
+        var unlisted = outside.Waits.Begin() ? outside.UnlistedSlots() : null;
+        var records = outside.List();
+        var undelivered = await DeliverAsync(records);
+        if (unlisted is not null)
+        {
+            outside.Waits.End(unlisted.Union(new SlotSet(undelivered.Select(static record => Slot.Of(record.Key)))));
+        }
+
+        if (records.Count == 0 && !outside.HasOverflowed)
+        {
+            await Wakeup.WaitAsync();
+        }
+        else if (undelivered.Count > 0)
+        {
+            await Task.Delay(AfterFailure, time, Stopping);
+        }
+    }
+
+    // Returns the records that the log has not got. It refuses those whose owners cannot store them, which must not hold up the others.
+    private async Task<List<OutsideVersions.Unlogged>> DeliverAsync(List<OutsideVersions.Unlogged> listed)
     {
         var now = cluster.Now;
-        var areAll = true;
+        List<OutsideVersions.Unlogged> undelivered = [];
         foreach (var ownerSets in listed.GroupBy(record => WorkWindow.LaneOf(now, Slot.Of(record.Key))).Chunk(OwnerSetsAtOnce))
         {
-            var outcomes = await Task.WhenAll(ownerSets.Select(records => TrySyncAsync([.. records])));
-            areAll &= !outcomes.Contains(false);
-            if (!areAll && finder.Route is null)
-            {
-                break;
-            }
+            var isHopeless = undelivered.Count > 0 && finder.Route is null;
+            IEnumerable<OutsideVersions.Unlogged>[] left = isHopeless
+                ? ownerSets
+                : await Task.WhenAll(ownerSets.Select(records => SyncAsync([.. records])));
+            undelivered.AddRange(left.SelectMany(static records => records));
         }
 
-        return areAll;
+        return undelivered;
     }
 
-    private async Task<bool> TrySyncAsync(List<OutsideVersions.Unlogged> listed)
+    private async Task<List<OutsideVersions.Unlogged>> SyncAsync(List<OutsideVersions.Unlogged> listed)
     {
+        List<OutsideVersions.Unlogged> skipped = [];
         for (var next = 0; next < listed.Count; )
         {
             var stamp = calls.Stamp;
@@ -91,17 +110,19 @@ internal sealed class OutsideDelivery(
             var reply = stored.Any() ? await calls.RunAsync(RecordCommands.Sync(stamp, stored)).AsTask().WaitAsync(Stopping) : Reply.Ok;
             if (reply is Reply.Error)
             {
-                return false;
+                return [.. skipped, .. listed[next..]];
             }
 
             if (reply is not Reply.Integer)
             {
-                outside.Remove(records.Select(static each => each.Listed));
+                var delivered = records.ConvertAll(static each => each.Listed);
+                outside.Remove(delivered);
+                skipped.AddRange(listed[next..end].Except<OutsideVersions.Unlogged>(delivered, ReferenceEqualityComparer.Instance));
                 next = end;
             }
         }
 
-        return true;
+        return skipped;
     }
 
     private async ValueTask<Container?> TryReadAsync(OutsideVersions.Unlogged record)

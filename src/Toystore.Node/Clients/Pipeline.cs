@@ -21,6 +21,7 @@ namespace Toystore.Node.Clients;
 internal sealed class Pipeline(
     Sender sender,
     LeaderFinder finder,
+    MergedSlots merged,
     JobRouter merging,
     CurrentCluster cluster,
     NodeLimits limits,
@@ -215,7 +216,10 @@ internal sealed class Pipeline(
         operations.RemoveAll(TryWithdraw);
         var jobs = operations.Select(static operation => operation.Job).ToArray();
         var deadline = DeadlineOf(jobs, usual: timeouts * limits.TimeoutOf(batch.Bytes) - DeductionFor(operations));
-        var replies = jobs.Length == 0 ? [] : await sender.RunAsync(jobs, kind, deadline);
+        var replies =
+            jobs.Length == 0 ? []
+            : merged.HoldUp(jobs) ? await SendAfterDeliveryAsync(jobs, kind, deadline)
+            : await sender.RunAsync(jobs, kind, deadline);
         var isOutOfReach = replies is null && finder.IsOutOfReach;
         var now = time.GetTimestamp();
         List<Operation>? again = null;
@@ -253,6 +257,12 @@ internal sealed class Pipeline(
         // If the replies of one client have filled the answer, the others come first in the next batch.
         Resume(again is null ? CollectionsMarshal.AsSpan(batch.Lines) : [.. batch.Lines.OrderBy(static line => line.AnsweredAt)]);
     }
+
+    // A shared batch is split up, since its other clients need not wait, and the deliveries must not.
+    private async ValueTask<Reply[]?> SendAfterDeliveryAsync(Job[] jobs, BatchKind kind, Deadline deadline) =>
+        kind == BatchKind.Shared ? Array.ConvertAll<Job, Reply>(jobs, static _ => Reply.SendAlone.Instance)
+        : await merged.TryDeliverAsync(jobs) ? await sender.RunAsync(jobs, kind, deadline)
+        : null;
 
     // The node's timeout may be too short for a batch's round trips. Requests with longer ones of their own then get more time.
     private Deadline DeadlineOf(Job[] jobs, TimeSpan usual)
@@ -333,6 +343,7 @@ internal sealed class Pipeline(
         if (reply is not Reply.Error { Cause: not (null or ErrorCause.Unknown) })
         {
             counters.CountFallback();
+            merged.Note(operation.Job.OnlySlot!.Value);
         }
 
         return await FollowUpAsync(operation, reply);

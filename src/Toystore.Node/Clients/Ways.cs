@@ -25,6 +25,7 @@ namespace Toystore.Node.Clients;
 internal sealed class Ways(
     LogCalls log,
     LeaderFinder finder,
+    MergedSlots merged,
     ReadRouter readRouter,
     WriteRouter writeRouter,
     ReadCoordinator reads,
@@ -139,9 +140,11 @@ internal sealed class Ways(
         }
 
         counters.CountFallback();
-        return options.DependsOnValue
+        var attempt = options.DependsOnValue
             ? await writeRouter.AddToShareAsync(cluster, slot, key, options)
             : await writeRouter.RouteWriteAsync(write);
+        merged.Note(slot);
+        return attempt;
     }
 
     // The copies lag behind the log, and a page cannot say that it is stale. So only a listing with R = 1 goes on without the log.
@@ -182,6 +185,7 @@ internal sealed class Ways(
         if (outside.IsWrittenHere(container))
         {
             counters.CountFallback();
+            merged.Note(Slot.Of(key));
             return shown;
         }
 
@@ -276,16 +280,27 @@ internal sealed class Ways(
         }
 
         var attempt = await writeRouter.RouteWriteAsync(write);
-        if (attempt.Outcome is not WriteOutcome.Done done || (!needsLog && (isBelowOverlap || finder.IsOutOfReach)))
+        if (attempt.Outcome is not WriteOutcome.Done done || (!needsLog && isBelowOverlap))
         {
             return attempt;
         }
 
-        return
-            await SyncAsync(cluster, key, w, isStrict: needsLog, deadline) is Reply.Error error
-            && (needsLog || error.Cause != ErrorCause.Unavailable)
-            ? new WriteOutcome.Unknown(w, done.Copies, $"The owners have stored it, but the leader may not have it yet. {error.Detail}")
-            : attempt;
+        if (needsLog || !finder.IsOutOfReach)
+        {
+            if (await SyncAsync(cluster, key, w, isStrict: needsLog, deadline) is not Reply.Error error)
+            {
+                return attempt;
+            }
+
+            if (needsLog || error.Cause != ErrorCause.Unavailable)
+            {
+                var detail = $"The owners have stored it, but the leader may not have it yet. {error.Detail}";
+                return new WriteOutcome.Unknown(w, done.Copies, detail);
+            }
+        }
+
+        merged.Note(slot);
+        return attempt;
     }
 
     // Gives the log a write that `w` owners have.

@@ -28,8 +28,11 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
     private Slot? _beingListed; // the slot in which a scan has last found a record while the list had room
     private int _count; // of the records, to be read without the lock
 
-    /// <summary>Raised when the list gets its first record.</summary>
+    /// <summary>Raised when the list gets its first record, or somebody waits for a delivery.</summary>
     public event Action? Arrived;
+
+    /// <summary>The waits of <see cref="AwaitDeliveryAsync"/>.</summary>
+    public DeliveryWaits Waits { get; } = new();
 
     /// <summary>True if no record is listed.</summary>
     public bool IsEmpty => Volatile.Read(ref _count) == 0;
@@ -189,6 +192,29 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
         && IsOutside(dot, record.Context.Floor)
         && dot.Time.Physical.Milliseconds >= Volatile.Read(ref _inReachAt);
 
+    /// <summary>Waits for an attempt to deliver all listed records. Returns the slots of which the log may still lack a version.</summary>
+    public Task<SlotSet> AwaitDeliveryAsync()
+    {
+        var unlisted = UnlistedSlots();
+        if (IsEmpty)
+        {
+            return Task.FromResult(unlisted);
+        }
+
+        var delivery = Waits.NextAsync();
+        Arrived?.Invoke();
+        return delivery;
+    }
+
+    /// <summary>Returns the slots that may have versions which the list lacks, since they have yet to be scanned.</summary>
+    public SlotSet UnlistedSlots()
+    {
+        lock (_lock)
+        {
+            return new SlotSet(SlotSet.All().Slots().Where(slot => !store.Trees.IsReady(slot))).Union(_overflowed);
+        }
+    }
+
     /// <summary>Returns the listed records. While there is room, it has some of the slots scanned whose records did not fit.</summary>
     public List<Unlogged> List()
     {
@@ -228,7 +254,7 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
     {
         lock (_lock)
         {
-            var slots = new SlotSet(SlotSet.All().Slots().Where(slot => !store.Trees.IsReady(slot))).Union(_overflowed);
+            var slots = UnlistedSlots();
             foreach (var record in _records.Values.Where(counts))
             {
                 slots.Add(Slot.Of(record.Key));

@@ -71,9 +71,11 @@ internal sealed class LogParts
         _owners = new OwnerCalls(basis.Cluster, parts.Peers, parts.Reach, Owner, basis.Limits, basis.Wheel, seams.Time);
         Batches = new BatchService(Log, _rank, _waiters, basis.Cluster, parts.Peers, basis.Wheel, seams.Time);
         Finder = new LeaderFinder(Log, Batches, _rank, basis.Cluster, basis.Limits, basis.Wheel, seams.Time);
+        var merged = new MergedSlots(Finder, _owners, parts.Reach, basis.Cluster, basis.Limits, basis.Wheel, seams.Time);
         Pipeline = new Pipeline(
             new Sender(Finder, Batches, basis.Random, seams.Time),
             Finder,
+            merged,
             merging,
             basis.Cluster,
             basis.Limits,
@@ -85,6 +87,7 @@ internal sealed class LogParts
         requests.Router.Ways = new Ways(
             Calls,
             Finder,
+            merged,
             parts.ReadRouter,
             parts.WriteRouter,
             parts.ReadCoordinator,

@@ -51,6 +51,7 @@ internal sealed class Owner(
                 OwnerRequest.Read(var records) => await ReadAsync(records),
                 OwnerRequest.ReadNames(var slots) => await ReadNamesAsync(slots),
                 OwnerRequest.ReadElements(var collection, var from) => await ReadElementsAsync(collection, from),
+                OwnerRequest.Deliver => new OwnerAnswer.Undelivered(await outside.AwaitDeliveryAsync()),
                 OwnerRequest.ReadVotes(var after) => await votes.ReadAsync(after),
                 _ => throw new InvalidOperationException($"unknown request {request}"),
             };

@@ -20,7 +20,7 @@ internal readonly record struct WantedRecord(Key Key, long Needed);
 /// <summary>A slot whose keys are to be listed, and the position that an owner needs for that.</summary>
 internal readonly record struct WantedSlot(Slot Slot, long Needed);
 
-/// <summary>A request of the log's leader to an owner.</summary>
+/// <summary>A request to an owner about the log. All but <see cref="Deliver"/> come from the leader.</summary>
 internal abstract record OwnerRequest
 {
     private OwnerRequest() { }
@@ -32,6 +32,7 @@ internal abstract record OwnerRequest
         Read,
         ReadNames,
         ReadElements,
+        Deliver,
         ReadVotes,
     }
 
@@ -51,6 +52,7 @@ internal abstract record OwnerRequest
                 from.Items(from.Count(bytesEach: 3), static (ref each) => new WantedSlot(each.Slot(), each.Long()))
             ),
             Kind.ReadElements => new ReadElements(ReadWanted(ref from), from.Counted()),
+            Kind.Deliver => Deliver.Instance,
             _ => new ReadVotes(VotePlaces.Read(ref from)),
         };
         return from.IsWhole ? request : null;
@@ -103,6 +105,9 @@ internal abstract record OwnerRequest
                 Write(to, elements.Collection);
                 to.Counted(elements.From.Span);
                 break;
+            case Deliver:
+                to.U8((byte)Kind.Deliver);
+                break;
             case ReadVotes votes:
                 to.U8((byte)Kind.ReadVotes);
                 VotePlaces.Write(to, votes.After);
@@ -139,6 +144,13 @@ internal abstract record OwnerRequest
     /// <summary>Asks for the element records of a collection, from a key on.</summary>
     public sealed record ReadElements(WantedRecord Collection, ReadOnlyMemory<byte> From) : OwnerRequest;
 
+    /// <summary>Asks the owner to bring the log the versions that it has from outside it, and to answer afterwards.</summary>
+    public sealed record Deliver : OwnerRequest
+    {
+        /// <summary>The only instance.</summary>
+        public static readonly Deliver Instance = new();
+    }
+
     /// <summary>Asks for the votes that the ballots have left, after a record.</summary>
     public sealed record ReadVotes(StoreKey? After) : OwnerRequest;
 }
@@ -155,6 +167,7 @@ internal abstract record OwnerAnswer
         Copies,
         Names,
         Elements,
+        Undelivered,
         Unable,
         Votes,
     }
@@ -170,6 +183,7 @@ internal abstract record OwnerAnswer
             Kind.Copies => new Copies(from.Items(from.Count(bytesEach: 1), static (ref each) => each.Bool() ? each.Container() : null)),
             Kind.Elements => new Elements(from.Items(from.Count(bytesEach: 4), RecordPart.ReadRecord), from.Counted()),
             Kind.Names => new Names(from.Items(from.Count(bytesEach: 1), static (ref each) => each.Bool() ? ReadHashes(ref each) : null)),
+            Kind.Undelivered => new Undelivered(from.Slots()),
             Kind.Votes => new Votes(ReadVotes(ref from), from.Slots(), VotePlaces.Read(ref from)),
             _ => Unable.Instance,
         };
@@ -224,6 +238,10 @@ internal abstract record OwnerAnswer
                     WriteHashes(to, hashes);
                 }
 
+                break;
+            case Undelivered undelivered:
+                to.U8((byte)Kind.Undelivered);
+                to.Slots(undelivered.Slots);
                 break;
             case Votes votes:
                 to.U8((byte)Kind.Votes);
@@ -288,6 +306,9 @@ internal abstract record OwnerAnswer
 
     /// <summary>The hashes of each slot's records, up to <see cref="KnownNames.RecordsMax"/>; null where the owner cannot answer.</summary>
     public sealed record Names(IReadOnlyList<uint[]?> Each) : OwnerAnswer;
+
+    /// <summary>The slots in which the log may still lack a version that the owner had when it was asked.</summary>
+    public sealed record Undelivered(SlotSet Slots) : OwnerAnswer;
 
     /// <summary>A page of the votes that the ballots have left.</summary>
     /// <param name="Each">The votes.</param>

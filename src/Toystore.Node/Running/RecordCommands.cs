@@ -42,6 +42,9 @@ internal static class RecordCommands
         return JobOf(Words.Of(NodeCommands.Sync, stamp, bytes.WrittenMemory));
     }
 
+    /// <summary>True for <see cref="NodeCommands.Sync"/>.</summary>
+    public static bool IsSync(Job job) => !job.IsTransaction && Job.CommandOf(job.Commands[0]).Name == NodeCommands.Sync;
+
     /// <summary>Returns <see cref="NodeCommands.Flush"/>.</summary>
     public static Job Flush(FlushScope scope) => JobOf(Words.Of(NodeCommands.Flush, (int)scope));
 
