@@ -93,6 +93,9 @@ internal sealed class CommandOp(int client, int node, Key key, CommandKind kind,
     /// <summary>True if its node may have answered it without a quorum.</summary>
     public bool MayBeStale { get; set; }
 
+    /// <summary>True if its node may have run it without the log.</summary>
+    public bool MayHaveFallenBack { get; set; }
+
     /// <summary>True for an atomic operation, which reads and writes with strict quorums.</summary>
     public bool IsAtomic => kind is CommandKind.Pop or CommandKind.Move or CommandKind.Increment or CommandKind.WatchedIncrement;
 

@@ -383,18 +383,18 @@ internal sealed partial class History
     private WriteOp? WriterOfTombstone(Key key, Dot dot) =>
         dot.Actor.Node == default ? ExpiredAtOnce(key, dot) ?? UnnamedDelete(key, dot) : UnnamedDelete(key, dot) ?? ExpiredAtOnce(key, dot);
 
-    // As in Redis, the log's leader runs a SET whose expiry has passed as a delete, and so does its fallback.
-    // Its tombstone has no name, so it is taken for that of the oldest such SET that is under way.
+    // As in Redis, the log's leader runs a SET whose expiry has passed as a delete, and so does its fallback. Its tombstone has no name, so
+    // it is taken for that of the oldest such SET that is under way. If a later one was faster, the two have each other's tombstones.
     private WriteOp? ExpiredAtOnce(Key key, Dot dot)
     {
-        var candidates = (_keys.GetValueOrDefault(key)?.Writes ?? []).FindAll(write =>
-            write is { Options.RequestId: null, MayHaveHappened: true }
-            && write.ExpiresAt <= dot.Time.Physical.ToDateTimeOffset()
-            && (write.Dots.Contains(dot) || (write.Dots.Count == 0 && write.Told != Told.Done))
+        var expired = (_keys.GetValueOrDefault(key)?.Writes ?? []).FindAll(write =>
+            write is { Options.RequestId: null, MayHaveHappened: true } && write.ExpiresAt <= dot.Time.Physical.ToDateTimeOffset()
         );
-        return candidates.Find(write => write.Dots.Contains(dot))
-            ?? candidates.Find(static write => write.Told == Told.Nothing)
-            ?? candidates.LastOrDefault();
+        var unseen = expired.FindAll(static write => write.Dots.Count == 0);
+        return expired.Find(write => write.Dots.Contains(dot))
+            ?? unseen.Find(static write => write.Told == Told.Nothing)
+            ?? unseen.FindLast(static write => write.Told != Told.Done)
+            ?? unseen.FindLast(write => expired.Exists(slower => write.Begin < slower.FirstDotAt && slower.FirstDotAt < write.End));
     }
 
     // The first try of an earlier delete may reach a disk after the try that was acknowledged.

@@ -155,15 +155,11 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
                 drop.Batch == record.Batch || (drop.Moment > record.Moment && later.Adder?.MayHaveWritten(drop) == true)
             );
 
-    // A read falls back on a sloppy quorum, which is a strict one as long as nobody stands in.
-    private bool IsStrict(CommandOp read) => read.IsAtomic || read.WasUndisturbed || (!read.MayBeStale && HasStrictQuorum(read));
+    private bool IsStrict(CommandOp read) => read.IsAtomic || read.WasUndisturbed || !(read.MayBeStale || MayShowMergedKey(read));
 
-    private bool HasStrictQuorum(CommandOp read)
-    {
-        var quorums = commands.QuorumsOf(read.Key);
-        return quorums.Reads >= quorums.Strict.Reads
-            && ((!history.IsElastic && cluster.Nodes <= quorums.Copies) || history.Ledger.KeepersSince(read.Key, read.Begin) == 0);
-    }
+    // Without the log, only a key that a fallback has written is read without being stale. It builds on copies that lag behind the log.
+    private bool MayShowMergedKey(CommandOp read) =>
+        read.MayHaveFallenBack && commands.VersionsOf(read.Key).Any(static version => version.Dot.Actor.Node != default);
 
     // The head that was stored with an item; where its records went one by one, each that its node has written meanwhile.
     private List<StoredVersion> HeadsOf(Item item) =>

@@ -218,6 +218,7 @@ internal sealed class CollectionClient(int client, IClusterUnderTest cluster, Co
         history.Begin(command);
         var reply = connection is null ? null : await connection.AskAsync(requests);
         command.MayBeStale = reply is not null && MayBeStale(command, reply, connection!);
+        command.MayHaveFallenBack = connection is { MayHaveFallenBack: true };
         if (command.MayBeStale && client == Operation.LastReader)
         {
             reply = Errors.Of(ErrorCause.Transient, "the answer may be stale");
@@ -229,10 +230,5 @@ internal sealed class CollectionClient(int client, IClusterUnderTest cluster, Co
 
     private bool MayBeStale(CommandOp command, Reply reply, RedisConnection connection) =>
         connection.HasReadStale
-        || (
-            connection.MayHaveReadStale
-            && command.Kind == CommandKind.Read
-            && reply is Reply.Array(var shown)
-            && StaleReads.MayAnswer(cluster)
-        );
+        || (connection.MayHaveReadStale && command.Kind == CommandKind.Read && reply is Reply.Array && StaleReads.MayAnswer(cluster));
 }

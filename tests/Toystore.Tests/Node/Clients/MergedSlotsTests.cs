@@ -24,6 +24,7 @@ public sealed class MergedSlotsTests
             var key = await MergeAsync(cluster, key => cluster.AskAsync(Asked, write.Replace("KEY", $"{key}", StringComparison.Ordinal)));
             var asking = cluster.AskAsync(Asked, command.Replace("KEY", $"{key}", StringComparison.Ordinal));
             await cluster.PassAsync(200);
+            Assert.False(asking.IsCompleted);
             LetDeliver(cluster, true);
             Assert.Equal(expected, await asking);
         });
@@ -37,6 +38,7 @@ public sealed class MergedSlotsTests
             var key = await MergeAsync(cluster, key => cluster.PutAsync(Asked, key, "v", w: w));
             var reading = cluster.ReadAsync(Asked, key);
             await cluster.PassAsync(200);
+            Assert.False(reading.IsCompleted);
             LetDeliver(cluster, true);
             Assert.Equal("v", await reading);
         });
@@ -74,16 +76,16 @@ public sealed class MergedSlotsTests
         return key;
     }
 
-    // The first node owns the key too, so it must not get the write by a hint or a repair either.
+    // The leader owns the key too, so it must not get the write by a hint or a repair either.
     private static void LetDeliver(TestCluster cluster, bool may)
     {
-        foreach (var owner in Owners.Append(Asked))
+        var nodes = Enumerable.Range(0, cluster.Nodes.Count).ToList();
+        foreach (var (from, to) in nodes.SelectMany(from => nodes.Except([from]).Select(to => (from, to))))
         {
-            foreach (var other in Enumerable.Range(0, Asked))
-            {
-                cluster.Link(owner, other).Rule = request =>
-                    may || (owner == Asked && request is PeerRequest.RunBatch or PeerRequest.ToOwner) ? Passage.Deliver : Passage.Overload;
-            }
+            cluster.Link(from, to).Rule = request =>
+                may || request is PeerRequest.ToOwner or PeerRequest.ToVoter || (request is PeerRequest.RunBatch && !Owners.Contains(from))
+                    ? Passage.Deliver
+                    : Passage.Overload;
         }
     }
 }

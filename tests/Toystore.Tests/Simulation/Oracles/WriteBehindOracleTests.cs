@@ -1,5 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Core.Versions;
 using Toystore.Node.Collections;
 using Toystore.Simulation.Histories;
 using Toystore.Simulation.Oracles;
@@ -65,6 +66,20 @@ public sealed class WriteBehindOracleTests
         Run(new CommandOp(1, 0, Set, CommandKind.Remove, "srem") { Field = "member" }, Reply.One);
         Run(new CommandOp(1, 0, Set, CommandKind.Read, "smembers"), Reply.Of([Reply.Of("member")]));
         _script.AssertFound(FailureKind.Resurrection, nameof(PagesTrue));
+    }
+
+    [Theory]
+    [InlineData(true, true, true)]
+    [InlineData(true, false, false)]
+    [InlineData(false, true, false)]
+    public void Only_a_fallback_that_reads_a_merged_key_may_show_what_the_log_has_removed(bool fallsBack, bool isMerged, bool isFine)
+    {
+        Add();
+        Run(new CommandOp(1, 0, Set, CommandKind.Remove, "srem") { Field = "member" }, Reply.One);
+        var actor = new ActorId(isMerged ? new NodeId(1) : default, 1);
+        _script.Hold(0, Set, Container.Empty.Put(new Sibling(new Dot(actor, new HybridTime(1 << 16)), "head"u8.ToArray()), default));
+        Run(new CommandOp(1, 0, Set, CommandKind.Read, "smembers") { MayHaveFallenBack = fallsBack }, Reply.Of([Reply.Of("member")]));
+        Assert.Equal(isFine, _script.Violations.First is null);
     }
 
     private void Add()
