@@ -136,9 +136,9 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     public static StoreCommand ReadsAnywhere(string name, int arity, Func<IKeys, Words, ValueTask<Reply>> run) =>
         new(name, arity, (keys, request) => Whole(run(keys, request))) { RunAnywhereAsync = run };
 
-    /// <summary>Returns a command that reads each of its arguments' keys, all at one moment.</summary>
+    /// <summary>Returns a command that reads each of its arguments' keys.</summary>
     public static StoreCommand ReadsEach(string name, Func<IKeys, Words, ValueTask<Reply>> run) =>
-        ReadsAnywhere(name, -2, (keys, request) => keys.ReadTogetherAsync(request, run)) with
+        ReadsAnywhere(name, -2, run) with
         {
             KeyLast = -1,
             TreatsKeysApart = true,

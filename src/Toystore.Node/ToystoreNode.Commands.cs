@@ -98,10 +98,7 @@ public sealed partial class ToystoreNode
         using var ticket = Caches?.Begin(command, request, whole.IsNoTouch);
         await (ticket?.WaitAsync() ?? Task.CompletedTask);
         var keys = new SessionKeys(new ClientState(), this, FindCommands, (int)_options.ValueBytesMax, _time);
-        var readsAtLeader = !command.IsWrite && keys.Paths.PathOf(command, request) == CommandPath.Leader;
-        return readsAtLeader && CommandsFor(writes: false, out _) is { } commands
-            ? await commands.RunAsync(new Job([request]), isSingle: whole.IsOnOneKey)
-            : await keys.DispatchAsync(request, waitAsync: waiting => WaitAsync(waiting, cancellationToken));
+        return await keys.DispatchAsync(request, waitAsync: waiting => WaitAsync(waiting, cancellationToken));
     }
 
     private async ValueTask<Reply> RunTransactionAsync(Job job, string name, bool isNoTouch)

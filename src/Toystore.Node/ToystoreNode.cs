@@ -176,7 +176,7 @@ public sealed partial class ToystoreNode
     internal bool IsStarting => !Settled.IsCompleted || _node?.Engine is { Marks.TakesNew: false };
 
     // The engine, once it takes requests.
-    private NodeEngine? Running => _node is { Up.IsCompletedSuccessfully: true } node ? node.Engine : null;
+    internal NodeEngine? Running => _node is { Up.IsCompletedSuccessfully: true } node ? node.Engine : null;
 
     private string WhyNotRunning => Problem ?? "The node is starting.";
 
@@ -248,11 +248,8 @@ public sealed partial class ToystoreNode
     /// <summary>Returns the length of a key's record, in bytes; 0 if it is small, or this node has not read it lately.</summary>
     internal int BytesOf(Key key) => Running?.BytesOf(key) ?? 0;
 
-    /// <summary>
-    /// Returns a batch for requests that a client sends together: <paramref name="last"/>, if it can be reused. Null if the node takes no
-    /// requests, or if its process was just suspended, since the requests that it then reads may be outdated.
-    /// </summary>
-    internal RequestBatch? BatchAfter(RequestBatch? last) => Serving is { } engine && !WasJustSuspended ? engine.BatchAfter(last) : null;
+    /// <inheritdoc cref="Requests.Router.OpenGets"/>
+    internal GatheredGets? OpenGets() => Serving?.OpenGets();
 
     /// <summary>
     /// Returns the router of commands on collections, transactions and scripts; null, with the reason, while the node takes no commands.
@@ -268,12 +265,6 @@ public sealed partial class ToystoreNode
             : WhyNotServing;
         return commands;
     }
-
-    /// <summary>The store of this node's records; null unless the node runs.</summary>
-    internal IStore? Records => _node?.Engine?.Records;
-
-    /// <summary>True if this node has a copy of a key, or does not know the owners yet.</summary>
-    internal bool MayOwn(Key key) => _node?.Engine is not { } engine || engine.Snapshot.For(key).Owns(Slot.Of(key));
 
     /// <summary>True if a key has a local prefix.</summary>
     internal bool IsLocal(ReadOnlySpan<byte> key) => _node?.Engine?.Snapshot.IsLocal(key) == true;

@@ -29,9 +29,6 @@ internal interface IKeys
     /// <summary>Says what a key of any type holds.</summary>
     ValueTask<(KeyLook Look, Reply? Problem)> LookAsync(Key key);
 
-    /// <summary>Runs a request that reads several keys, so that its reply shows them at one moment.</summary>
-    ValueTask<Reply> ReadTogetherAsync(Words request, Func<IKeys, Words, ValueTask<Reply>> read) => read(this, request);
-
     /// <summary>Deletes a key of any type. Returns 1 if it was found, and otherwise 0.</summary>
     ValueTask<Reply> DeleteAsync(Key key);
 

@@ -27,7 +27,6 @@ internal sealed class CoordinationParts
         Time = seams.Time;
         Store = seams.Store;
         Waits = seams.Activity?.Waits;
-        BatchesSingleWrites = seams.BatchesSingleWrites;
         Peers = peers;
         Replica = copies.Replica;
         HintStore = copies.Hints;
@@ -65,8 +64,6 @@ internal sealed class CoordinationParts
     public IStore Store { get; }
 
     public RecentWaits? Waits { get; }
-
-    public bool BatchesSingleWrites { get; }
 
     public IPeers Peers { get; }
 
@@ -144,8 +141,6 @@ internal sealed class CoordinationParts
     public CounterWrites CounterWrites =>
         field ??= new CounterWrites(Replica, Learner, Reader, OwnCopies, StoreRefusals, Spreader, Wheel, Time);
 
-    public SingleWrites Singles => field ??= new SingleWrites(BatchesSingleWrites, Hedges, RequestBatchServices, Limits, Time);
-
     public ReadCoordinator ReadCoordinator => field ??= new ReadCoordinator(Counters, Peers, Learner, Reader, OwnCopies, Wheel, Time);
 
     public WriteCoordinator WriteCoordinator =>
@@ -158,7 +153,6 @@ internal sealed class CoordinationParts
             Reader,
             Spreader,
             CounterWrites,
-            Singles,
             LastWriteQuestionServices,
             OrderedWriteServices,
             Limits,
@@ -186,9 +180,6 @@ internal sealed class CoordinationParts
 
     public BatchCallsServices BatchCallsServices => field ??= new(Cluster, Peers, Hedges, Choice, Reach, Wheel, Time);
 
-    public BatchedWritesServices BatchedWritesServices =>
-        field ??= new(Store, Waits, Replica, Followers, Spreader, BatchCallsServices, OrderedWriteServices, Limits, Wheel, Time);
-
     public CommitServices CommitServices =>
         field ??= new(Replica, Followers, Reach, StoreRefusals, Spreader, BatchCallsServices, Limits, Wheel, Time);
 
@@ -210,25 +201,6 @@ internal sealed class CoordinationParts
 
     public QuorumReadCallServices QuorumReadCallServices =>
         field ??= new(Cluster, Counters, Waits, Peers, Replica, HintStore, Check, Hedges, Choice, Reach, ExtraOwner, Wheel, Time);
-
-    public RequestBatchServices RequestBatchServices =>
-        field ??= new(
-            Cluster,
-            Random,
-            Peers,
-            Replica,
-            Check,
-            Hedges,
-            Fitness,
-            Observer,
-            Serving,
-            Reach,
-            StoreRefusals,
-            BatchCallsServices,
-            BatchedWritesServices,
-            Limits,
-            Time
-        );
 
     public QuorumWriteCallServices QuorumWriteCallServices =>
         field ??= new(Cluster, Counters, Peers, Replica, HintStore, Hints, Reach, Wheel, Time);

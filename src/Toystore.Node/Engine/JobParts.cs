@@ -220,7 +220,6 @@ internal sealed class JobParts
             new OpenShares(basis.Random, seams.ShareTime)
         );
         parts.WriteRouter.Leader = Leader;
-        var reads = new PackedReads(new OpenBatches(requests.BatchAfter, seams.Time), parts.Counters);
         var dispatcher = new JobDispatcher(
             parts.Cluster,
             parts.Waits,
@@ -254,8 +253,7 @@ internal sealed class JobParts
             parts.Limits,
             parts.Time,
             requests.Router,
-            Log?.Pipeline ?? (IJobRouter)slotLeaders,
-            reads
+            Log?.Pipeline ?? (IJobRouter)slotLeaders
         )
         {
             Reader = parts.Reader,

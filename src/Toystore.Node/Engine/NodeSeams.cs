@@ -133,9 +133,6 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// <summary>The time for which a node adds to one share of a counter that merges; a minute by default.</summary>
     public TimeSpan ShareTime { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>True if single writes try a batch first. Tests set it to false to exercise the fallback.</summary>
-    public bool BatchesSingleWrites { get; init; } = true;
-
     /// <inheritdoc cref="Eviction.CacheMemory"/>
     public CacheMemory CacheMemory { get; init; } = new();
 

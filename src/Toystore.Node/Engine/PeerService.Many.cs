@@ -25,11 +25,6 @@ internal sealed partial class PeerService
     {
         var replies = new PeerReply[many.Each.Length];
         var joined = new GroupedWrite[many.Each.Length];
-        if (many.Each[0] is PeerRequest.CoordinateWrite)
-        {
-            return CoordinateAsync(snapshot, call, many, replies, cancellationToken);
-        }
-
         Prefetch(many);
         var group = GroupWrites(snapshot, call, many, joined);
         var storing = group?.WriteAsync() ?? default;
@@ -107,55 +102,6 @@ internal sealed partial class PeerService
     {
         var held = copies.Replica.PeekKnown(place) is { } container ? new PeerReply.Held(container, Unknowing: false) : null;
         return held is { PayloadBound: <= ContainerAmongManyBytesMax } ? held : new PeerReply.Failed("the key has to be read by itself");
-    }
-
-    // Runs the plain writes that another node has forwarded as one batch, like the writes of this node's own clients. Requests that do not
-    // fit the batch, or must start again, are answered separately.
-    private async ValueTask<PeerReply> CoordinateAsync(
-        ClusterSnapshot snapshot,
-        PeerCall call,
-        PeerRequest.Many many,
-        PeerReply[] replies,
-        CancellationToken cancellationToken
-    )
-    {
-        var batch = requests.RentBatch();
-        var joined = new List<int>(replies.Length);
-        for (var index = 0; index < replies.Length; index++)
-        {
-            if (
-                many.Each[index] is PeerRequest.CoordinateWrite { IsPlain: true } write
-                && Fence(snapshot, call, write.Key, owns: true) is null
-                && snapshot.ForClientOf(call.From, write.Key, fallsBack: false) == snapshot.For(write.Key)
-                && batch.TryWrite(write.Key, write.Value!.Value.Bytes, write.Value.Value.ExpiresAt, order: write.Options.Order)
-            )
-            {
-                joined.Add(index);
-            }
-        }
-
-        await batch.EndAsync(call.Deadline);
-        for (var write = 0; write < joined.Count; write++)
-        {
-            var attempt = batch.AttemptOf(write);
-            if (!attempt.StartsAgain)
-            {
-                replies[joined[write]] = new PeerReply.Written(attempt.Outcome);
-            }
-        }
-
-        requests.Return(batch);
-        Task? ending = null;
-        for (var index = 0; index < replies.Length; index++)
-        {
-            if (replies[index] is null)
-            {
-                ending = AnswerOne(snapshot, call, many, replies, index, ending, cancellationToken);
-            }
-        }
-
-        await (ending ?? Task.CompletedTask);
-        return new PeerReply.Many(replies);
     }
 
     // Returns the group of writes that can go to the disk together; null if there is none. Fills `joined` with each request's number in the

@@ -33,19 +33,6 @@ internal sealed partial class PeerService
             : new PeerReply.Held(held.Container, held.Unknowing) { Hold = Holds.StateSince(place, watch) };
     }
 
-    [SkipLocalsInit]
-    private PeerReply ReadValue(Key key)
-    {
-        Span<byte> record = stackalloc byte[RequestBatch.SentValueBytesMax];
-        var now = UnixTime.From(basis.Seams.Time.GetUtcNow());
-        var place = StoreKey.Data(key);
-        var watch = Holds.Watch(place.Slot);
-        return !copies.Replica.TryReadLastValue(place, now, record, out var value, out var digest)
-                ? new PeerReply.Failed("the key has to be read in another way")
-            : value is { } range ? new PeerReply.HeldValue(digest, record[range].ToArray()) { Hold = Holds.StateSince(place, watch) }
-            : new PeerReply.HeldValue(digest, null) { Hold = Holds.StateSince(place, watch) };
-    }
-
     // Answers a question for the digest or the last write.
     private ValueTask<PeerReply> ReadVersionsAsync(
         ClusterSnapshot snapshot,

@@ -164,7 +164,6 @@ internal sealed partial class PeerService(
         call.Request switch
         {
             PeerRequest.ReadContainer read => Fence(snapshot, call, read.Key, owns: true) ?? ReadContainerAsync(read, cancellationToken),
-            PeerRequest.ReadValue read => Fence(snapshot, call, read.Key, owns: true) ?? new ValueTask<PeerReply>(ReadValue(read.Key)),
             PeerRequest.ReadDigest read => ReadVersionsAsync(snapshot, call, read, cancellationToken),
             PeerRequest.ReadLast read => ReadVersionsAsync(snapshot, call, read, cancellationToken),
             PeerRequest.Withdraw notice => new ValueTask<PeerReply>(Withdraw(notice)),

@@ -8,8 +8,6 @@ namespace Toystore.Node;
 /// <summary>The parts that serve clients' requests, wired together.</summary>
 internal sealed class RequestParts
 {
-    private RequestBatch? _spareBatch; // reused for the writes that other nodes forward
-
     public RequestParts(NodeBasis basis, CopyParts copies, IPeers peers, Func<bool> isInDoubt)
     {
         var seams = basis.Seams;
@@ -102,21 +100,4 @@ internal sealed class RequestParts
             .. Coordination.Hints.Queues,
             .. Coordination.HintStore.Queues(),
         ];
-
-    /// <summary>Returns a batch for requests that a client sends together: <paramref name="last"/>, if it belongs to this node.</summary>
-    public RequestBatch BatchAfter(RequestBatch? last) =>
-        last?.IsOf(Coordination.Replica) == true ? last : new RequestBatch(Coordination.RequestBatchServices) { Ways = Router.Ways };
-
-    /// <summary>
-    /// Returns a batch for writes that another node has sent together for its clients. To be returned when they have ended.
-    /// </summary>
-    public RequestBatch RentBatch() =>
-        Interlocked.Exchange(ref _spareBatch, null) ?? new RequestBatch(Coordination.RequestBatchServices) { IsRouted = true };
-
-    /// <summary>Takes a batch back.</summary>
-    public void Return(RequestBatch batch)
-    {
-        batch.Clear();
-        _spareBatch = batch;
-    }
 }

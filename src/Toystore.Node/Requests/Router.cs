@@ -48,7 +48,7 @@ internal sealed class Router(
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default)
     {
-        var request = options is { IsRepeated: true } ? default : observer.Begin(Operation.Get, key);
+        var request = observer.Begin(Operation.Get, key);
         options ??= DefaultRead;
 
         if (RequestRules.Check(key, options) is { } problem)
@@ -181,6 +181,9 @@ internal sealed class Router(
             Leave(isLocal);
         }
     }
+
+    /// <summary>Returns the operation that the thread's next <c>GET</c>s of global keys join; null if the node does not serve.</summary>
+    public GatheredGets? OpenGets() => Ways is not null && serving.Doubt is null ? GatheredGets.Open(Ways, limits.Timeout, time) : null;
 
     /// <summary>The number of requests that have not ended.</summary>
     public int Underway => UnderwayFor(isLocal: false) + UnderwayFor(isLocal: true);

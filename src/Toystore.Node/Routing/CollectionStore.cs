@@ -101,7 +101,7 @@ internal sealed class CollectionStore(
     {
         cancellationToken.ThrowIfCancellationRequested();
         return commands
-            .RunAsync(new Job([request.Kept()]) { IsElementCall = true }, marksStale: true, operation.Name, isSingle: true)
+            .RunAsync(new Job([request.Kept()]) { IsElementCall = true }, marksStale: true, operation.Name)
             .AsTask()
             .WaitAsync(cancellationToken);
     }

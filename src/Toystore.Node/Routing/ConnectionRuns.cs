@@ -1,254 +1,146 @@
 using System.Runtime.InteropServices;
 using Toystore.Commands;
-using Toystore.Core.Placement;
-using Toystore.Node.Jobs;
+using Toystore.Node.Requests;
 using Toystore.Storage;
 
 namespace Toystore.Node.Routing;
 
 /// <summary>
-/// Cuts the requests of a connection into <em>runs</em>. The requests of a run are under way together, and the next run begins when they
-/// have all ended (docs/protocols/order.md). Not thread-safe.
+/// Cuts the requests of a connection into <em>runs</em> by one rule: neighbours on the same way run together, and a change of way waits
+/// until the earlier requests have ended (docs/protocols/order.md). Not thread-safe.
 /// </summary>
 /// <remarks>
-/// Jobs of one chain keep their order by themselves (<see cref="JobQueue"/>), and plain requests for different keys need none. All other
-/// requests wait for each other: in any case under <c>order all</c>, if they share a slot under <c>order slot</c>, and if they share a
-/// written key for a client with quorums of its own. So <c>SET a; GET b; INCR c; SET d; DEL e</c> is two runs under <c>order all</c>: two
-/// plain requests, and then three jobs. Two keys may count as the same, but no key as two.
+/// The log keeps the order of a client's operations by itself. Quorum requests have no order, so one also waits for an earlier one with the
+/// same key. Two keys may count as the same, but no key as two.
 /// </remarks>
-internal sealed class ConnectionRuns(ClientState client)
+internal sealed class ConnectionRuns
 {
-    /// <summary>The number of plain requests in a row that become jobs. The next one waits, since the plain path is much cheaper.</summary>
-    public const int PlainAsJobsMax = 32;
+    /// <summary>The number of <c>GET</c>s in a row that follow operations as operations. Gathering is much cheaper for more.</summary>
+    public const int FollowingGetsMax = 32;
 
-    private const int KeysMax = 2048; // a run ends here
+    private const int KeysMax = 2048; // a run with more counts as using every key
 
     private readonly Dictionary<int, KeyUse> _keys = []; // by the hashes of the keys
-    private Dictionary<Slot, Tracks>? _slots; // null until the first job under `order slot`, so that plain pipelines do not pay for it
-    private Tracks _tracks;
-    private JobOrder _order;
-    private bool _hasWrites;
-    private bool _isPlainAsJob; // of the next request
-    private int _plainAsJobs;
-    private int _batchNumber = 1;
-    private int _batchOfReads; // the number of the batch that has the run's first packed read
+    private RunWay? _way; // null while the run has no request about keys
+    private bool _hasKeylessWrite;
+    private bool _hasLoneRequest;
+    private int _followingGets;
 
-    // The ways in which the requests of a run travel. Requests on different tracks may overtake each other.
     [Flags]
-    private enum Tracks : byte
+    private enum KeyUse : byte
     {
-        None = 0,
-        Plain = 1,
-        SlotChain = 2,
-        HubChain = 4,
-        Unordered = 8,
-        PackedReads = 16,
-        Chains = SlotChain | HubChain,
+        Read = 1,
+        Written = 2,
+        Alone = 4,
     }
-
-    /// <summary>The order that the cluster asks for; none at an endpoint without a node. A change ends the run.</summary>
-    public JobOrder OrderOfCluster { get; set; }
 
     /// <summary>True if a request of the run may begin later, on another thread, and look at the session then.</summary>
     public bool HasPostponed { get; private set; }
 
     /// <summary>True if a request that makes others look at the keys, such as <c>PUBLISH</c>, has to wait for the run.</summary>
-    public bool HoldsBackMessages => _hasWrites || (_order == JobOrder.All && _tracks != Tracks.None);
+    public bool HoldsBackMessages => _way is not null || _hasKeylessWrite;
 
-    // A client that has set its own R or W is outside the cluster's order.
-    private JobOrder NextOrder => client is { R: null, W: null } ? OrderOfCluster : JobOrder.None;
+    /// <summary>True if a <c>GET</c> should join the run as an operation, since the next write would wait for a gathered one.</summary>
+    public bool TakesGetAlong => _way == RunWay.Log && !HasPostponed && _followingGets < FollowingGetsMax;
 
     /// <summary>True if a request cannot join the run.</summary>
     public bool MustWait(in RunRequest request)
     {
-        if (_tracks == Tracks.None || AreAllUnorderedReads(request))
+        if (_way is null)
         {
             return false;
         }
 
-        var track = TrackOf(request);
-        return _order != NextOrder || _keys.Count >= KeysMax || MeetsOtherTrack(request, track) || SharesKey(request, track);
+        if (_way != request.Way || HasPostponed)
+        {
+            return true;
+        }
+
+        if (request.Way == RunWay.Quorum)
+        {
+            return Meets(request, KeyUse.Read | KeyUse.Written);
+        }
+
+        return request.IsAloneOnKeys
+            ? SharesWrittenKey(request)
+            : _hasLoneRequest && request.Writes && Meets(request, KeyUse.Alone);
     }
 
-    /// <summary>True if a plain request should be sent as a job, because that spares it the wait for earlier jobs.</summary>
-    public bool ShouldFollowJobs(in RunRequest request) =>
-        (_tracks & Tracks.Chains) != 0
-        && (_order == JobOrder.None ? request.Kind != RunKind.Batched : client.Jobs > 0 && _plainAsJobs < PlainAsJobsMax)
-        && MustWait(request)
-        && !MustWait(request with { Kind = RunKind.Job });
-
-    /// <summary>Notes that the next request is a job only because it <see cref="ShouldFollowJobs"/>.</summary>
-    public void NotePlainAsJob() => _isPlainAsJob = true;
-
     /// <summary>True if the run and a request have a key in common, which one of them writes.</summary>
-    public bool SharesWrittenKey(in RunRequest request) => SharesKey(request, Tracks.Unordered);
+    public bool SharesWrittenKey(in RunRequest request) => Meets(request, request.Writes ? KeyUse.Read | KeyUse.Written : KeyUse.Written);
 
     /// <summary>Adds a request to the run. <paramref name="isPostponed"/>: true if it begins when all earlier ones have ended.</summary>
     public void Add(in RunRequest request, bool isPostponed = false)
     {
-        if (_tracks == Tracks.None)
-        {
-            _order = NextOrder;
-            client.OrdersAllSlots = _order == JobOrder.All;
-        }
-
-        var track = TrackOf(request);
-        if (isPostponed && track != Tracks.Plain)
-        {
-            track = Tracks.Unordered;
-        }
-
-        if (_order == JobOrder.Slot && _tracks == Tracks.None && track != Tracks.Plain)
-        {
-            _slots ??= [];
-        }
-
-        if ((_tracks & Tracks.PackedReads) == 0)
-        {
-            _batchOfReads = _batchNumber;
-        }
-
-        _tracks |= track;
-        _hasWrites |= request.Writes;
-        _plainAsJobs = _isPlainAsJob ? _plainAsJobs + 1 : 0;
-        _isPlainAsJob = false;
+        _way = request.Way;
+        _hasLoneRequest |= request.IsAloneOnKeys;
+        _followingGets = request.Words.Is(0, "GET"u8) ? _followingGets + 1 : 0;
         HasPostponed |= isPostponed;
+        var use = (request.Writes ? KeyUse.Written : KeyUse.Read) | (request.IsAloneOnKeys ? KeyUse.Alone : 0);
         foreach (var index in request.Keys)
         {
             if (_keys.Count < KeysMax)
             {
-                AddKey(request.Words.Word(index), request, track);
+                CollectionsMarshal.GetValueRefOrAddDefault(_keys, SecretHash.Of(request.Words.Word(index)), out _) |= use;
             }
         }
     }
 
+    /// <summary>Adds a gathered <c>GET</c>. It joins any run, because it is sent only when all earlier requests have ended.</summary>
+    public void AddGathered() => _way = RunWay.Gathered;
+
     /// <summary>Notes a request without keys, for <see cref="HasPostponed"/> and <see cref="HoldsBackMessages"/>.</summary>
     public void AddKeyless(bool writes, bool isPostponed)
     {
-        _hasWrites |= writes;
+        _hasKeylessWrite |= writes;
         HasPostponed |= isPostponed;
     }
-
-    /// <summary>Notes that the next <see cref="RunKind.Batched"/> requests are in another batch.</summary>
-    public void EndBatch() => _batchNumber = (_batchNumber % int.MaxValue) + 1;
 
     /// <summary>Ends the run, when no request is under way any more.</summary>
     public void EndRun()
     {
         _keys.Clear();
-        _slots?.Clear();
-        _tracks = Tracks.None;
-        _hasWrites = false;
+        _way = null;
+        _hasKeylessWrite = false;
+        _hasLoneRequest = false;
+        _followingGets = 0;
         HasPostponed = false;
     }
 
-    private static bool SpansSlots(in RunRequest request)
+    private bool Meets(in RunRequest request, KeyUse uses)
     {
-        Slot? first = null;
         foreach (var index in request.Keys)
         {
-            // A script may name a word that cannot be a key, such as an empty one. Its job is routed by the others.
-            if (request.Kind == RunKind.Script && !request.Words.TryKeyInPlace(index, out _))
-            {
-                continue;
-            }
-
-            var slot = Slot.Of(request.Words.Word(index));
-            first ??= slot;
-            if (slot != first)
+            if ((_keys.GetValueOrDefault(SecretHash.Of(request.Words.Word(index))) & uses) != 0)
             {
                 return true;
             }
         }
 
-        return false;
+        return _keys.Count >= KeysMax;
     }
+}
 
-    private bool AreAllUnorderedReads(in RunRequest request) =>
-        _order == JobOrder.None && NextOrder == _order && !_hasWrites && !request.Writes;
+/// <summary>A request about keys, as far as <see cref="ConnectionRuns"/> has to know it. A transaction is one for each command.</summary>
+/// <param name="Words">The words.</param>
+/// <param name="Keys">The indexes of the keys among them.</param>
+/// <param name="Writes">True if it may change keys.</param>
+/// <param name="Way">The way on which it runs.</param>
+internal readonly record struct RunRequest(Words Words, KeyPlaces Keys, bool Writes, RunWay Way)
+{
+    /// <summary>True if it must not run together with another request for one of its keys, unless both only read.</summary>
+    public bool IsAloneOnKeys { get; init; }
+}
 
-    // Under `order slot`, a script across slots goes straight to the hub. Any other such job may take several steps.
-    private Tracks TrackOf(in RunRequest request) =>
-        request.Kind switch
-        {
-            RunKind.Batched => Tracks.Plain,
-            RunKind.PackedRead => Tracks.PackedReads,
-            RunKind.Direct => request.Writes && SpansSlots(request) ? Tracks.Unordered : Tracks.Plain,
-            _ when _order == JobOrder.All => Tracks.HubChain,
-            RunKind.InWideTransaction => Tracks.Unordered,
-            _ when !SpansSlots(request) => Tracks.SlotChain,
-            RunKind.Script => Tracks.HubChain,
-            _ => Tracks.Unordered,
-        };
+/// <summary>The ways on which the requests of a connection run.</summary>
+internal enum RunWay : byte
+{
+    /// <summary>As an operation for the log's leader.</summary>
+    Log,
 
-    private bool MeetsOtherTrack(in RunRequest request, Tracks track)
-    {
-        var others = ~track | Tracks.Unordered;
-        if (_batchOfReads != _batchNumber)
-        {
-            others |= Tracks.PackedReads; // those of an earlier batch may have to run again
-        }
+    /// <summary>As one of <see cref="GatheredGets"/>.</summary>
+    Gathered,
 
-        if (_order == JobOrder.None || (_tracks & others) == 0)
-        {
-            return false;
-        }
-
-        if (_order == JobOrder.All || _slots is null)
-        {
-            return true;
-        }
-
-        foreach (var index in request.Keys)
-        {
-            if ((_slots.GetValueOrDefault(Slot.Of(request.Words.Word(index))) & others) != 0)
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
-
-    private bool SharesKey(in RunRequest request, Tracks track)
-    {
-        var ordered = request.NeedsOwnRound ? Tracks.None : track & Tracks.Chains;
-        var ordersReads = track == Tracks.Plain && _order != JobOrder.None;
-        foreach (var index in request.Keys)
-        {
-            if (!_keys.TryGetValue(SecretHash.Of(request.Words.Word(index)), out var use))
-            {
-                continue;
-            }
-
-            // A second read of a key must not show an older value than the first. A batch sees to that for its own reads.
-            var followsRead = ordersReads && !(request.Kind == RunKind.Batched && use.Batch == _batchNumber);
-            var earlier = request.Writes || followsRead ? use.Written | use.Read : use.Written;
-            if ((earlier & ~ordered) != 0)
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
-
-    private void AddKey(ReadOnlySpan<byte> key, in RunRequest request, Tracks track)
-    {
-        ref var use = ref CollectionsMarshal.GetValueRefOrAddDefault(_keys, SecretHash.Of(key), out _);
-        ref var tracks = ref request.Writes ? ref use.Written : ref use.Read;
-        tracks |= request.NeedsOwnRound ? Tracks.Unordered : track;
-        use.Batch = request.Kind == RunKind.Batched ? _batchNumber : 0;
-        if (_order == JobOrder.Slot && _slots is not null)
-        {
-            CollectionsMarshal.GetValueRefOrAddDefault(_slots, Slot.Of(key), out _) |= track;
-        }
-    }
-
-    private struct KeyUse
-    {
-        public Tracks Read;
-        public Tracks Written;
-        public int Batch; // of its last request; 0 if that was in none
-    }
+    /// <summary>As reads and writes of single keys: local keys, merging counters, and any key with the client's own R or W.</summary>
+    Quorum,
 }

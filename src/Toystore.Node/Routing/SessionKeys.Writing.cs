@@ -2,12 +2,11 @@ using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Node.Peers.Messages;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Routing;
 
-/// <content>Writes through any owner. They become jobs if a round holds their key, or if it has a collection.</content>
+/// <content>Writes through any owner. They become operations if their key has a collection.</content>
 internal sealed partial class SessionKeys
 {
     /// <inheritdoc/>
@@ -20,11 +19,6 @@ internal sealed partial class SessionKeys
     {
         var options = client.W is { } w ? Write with { W = w } : OrderedWrite;
         var outcome = value is { } given ? await store.PutAsync(key, given, options) : await store.DeleteAsync(key, options);
-        if (outcome.Is(RefusalCode.Held))
-        {
-            return await RunPartAsync(RequestToWrite(key, value)) as Reply.Error;
-        }
-
         return outcome is WriteOutcome.Done ? null : Errors.Of(outcome);
     }
 
@@ -81,14 +75,6 @@ internal sealed partial class SessionKeys
         var copied = value is { } there ? await WriteCopyAsync(there, to, replaces) : problem ?? Errors.NoSuchKey;
         return moves && copied == Reply.One && await SetAsync(from, null) is Reply.Error failure ? HalfMoved(failure) : copied;
     }
-
-    private static Words RequestToWrite(Key key, Value? value) =>
-        value switch
-        {
-            null => Words.Of("del", key),
-            { ExpiresAt: { } end } given => Words.Of("set", key, given.Bytes, "pxat", end.ToUnixTimeMilliseconds()),
-            { } given => Words.Of("set", key, given.Bytes),
-        };
 
     private static Reply.Error HalfMoved(Reply.Error failure) =>
         Errors.Of(ErrorCause.Unknown, $"The new key is written, and the old one may still be there: {failure.Text}");

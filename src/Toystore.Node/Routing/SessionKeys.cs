@@ -9,8 +9,8 @@ namespace Toystore.Node.Routing;
 internal delegate CommandRouter? FindCommands(bool writes, out Reply? problem);
 
 /// <summary>
-/// The keys of the cluster as one Redis client uses them, on the paths that <see cref="PathChooser"/> has chosen. Plain reads and writes of
-/// strings go through any owner, and on to the leader only if they meet a collection or a hold. Everything else is a job.
+/// The keys of the cluster as one Redis client uses them, on the paths that <see cref="PathChooser"/> has chosen. Most requests are operations
+/// for the leader. The others read and write single strings, and become operations only if they meet a collection.
 /// </summary>
 internal sealed partial class SessionKeys(
     ClientState client,
@@ -25,7 +25,6 @@ internal sealed partial class SessionKeys(
     private static readonly ReadOptions Read = new() { Policy = ConflictPolicy.LastWriteWins, OmitsContext = true };
     private static readonly WriteOptions Write = new() { Policy = ConflictPolicy.LastWriteWins, OmitsContext = true };
     private static readonly ReadOptions OrderedRead = Read with { IsOrdered = true };
-    private static readonly ReadOptions RepeatedRead = OrderedRead with { IsRepeated = true };
     private static readonly WriteOptions OrderedWrite = Write with { IsOfRedis = true };
 
     /// <summary>The client.</summary>

@@ -27,6 +27,12 @@ internal sealed class GetRunner(HotKeys keys, KeyLoader loader, Owner own, IStor
         var isLoading = false;
         foreach (var key in _keys)
         {
+            if (_reply.WrittenCount >= GatheredGets.ReplyBytesMax)
+            {
+                to.Count(GatheredGets.Unread);
+                continue;
+            }
+
             var slot = Slot.Of(key);
             var hot = keys.Find(key);
             if (hot is null && own.TryPeekValue(slot, key, keys.NeededIn(slot), now, _record, out var range))

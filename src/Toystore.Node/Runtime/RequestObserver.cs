@@ -18,9 +18,6 @@ internal sealed class RequestObserver(NodeId self, NodeCounters counters, Foregr
     /// <summary>The sampler's decisions about the next reads of single values.</summary>
     public SamplingDecisions Gets { get; } = new(Operation.Get.Name!);
 
-    /// <summary>The sampler's decisions about the next writes of single values.</summary>
-    public SamplingDecisions Puts { get; } = new(Operation.Put.Name!);
-
     /// <summary>True if anybody listens to metrics or spans. Otherwise a request needs no name and no key.</summary>
     public bool HasListeners => metrics is { AreWanted: true } || Spans.AreWanted;
 
@@ -54,20 +51,11 @@ internal sealed class RequestObserver(NodeId self, NodeCounters counters, Foregr
         }
     }
 
-    /// <summary>Records the span of a request that was answered in a batch, if the request is sampled. The span has no children.</summary>
-    public void Trace(string name, Key key, long began) =>
-        Spans
-            .Create(name, ActivityKind.Server)
-            ?.SetStartTime(time.GetUtcNow().UtcDateTime - time.GetElapsedTime(began))
-            .StartRequest(self, key)
-            .Dispose();
-
     private Activity? StartSpan(Operation operation, Key? key)
     {
         var span =
             Activity.Current is not null ? Spans.Create(operation.Name!, ActivityKind.Internal)
             : operation == Operation.Get ? Gets.Take()
-            : operation == Operation.Put ? Puts.Take()
             : Spans.Create(operation.Name!, ActivityKind.Server);
         return span?.StartRequest(self, key);
     }

@@ -6,7 +6,7 @@ namespace Toystore.Server.Resp;
 internal sealed class CacheWrites(
     RespSession session,
     CommandTable commands,
-    PlainPipeline plain,
+    GetGatherer gets,
     IncomingRequests incoming,
     ReplyQueue queue
 )
@@ -37,7 +37,7 @@ internal sealed class CacheWrites(
         var waits = ticket is { MustWait: true };
         if (waits || command.Store?.WaitsFor is not null) // earlier writes must not keep their tickets through a wait
         {
-            await plain.EndAsync();
+            await gets.EndAsync();
             await EndAsync();
         }
 

@@ -110,16 +110,7 @@ internal sealed record Command(string Name, int Arity, CommandAction RunAsync)
     public bool Takes(int words) => Arity >= 0 ? words == Arity : words >= -Arity;
 
     /// <summary>Returns a request for this form of the command, as the order of its connection sees it.</summary>
-    public RunRequest InRun(Words request) =>
-        InRun(
-            request,
-            !IsQueued ? RunKind.Direct
-                : IsScript ? RunKind.Script
-                : RunKind.Job
-        );
-
-    /// <summary>Returns a request that runs in a given way, as the order of its connection sees it.</summary>
-    public RunRequest InRun(Words request, RunKind kind) => new(request, KeysOf(request), Writes, kind);
+    public RunRequest InRun(Words request) => new(request, KeysOf(request), Writes, IsQueued ? RunWay.Log : RunWay.Quorum);
 
     /// <summary>Returns the indexes of the keys in a request.</summary>
     public KeyPlaces KeysOf(Words request) =>

@@ -3,8 +3,8 @@ using Toystore.Node.Routing;
 
 namespace Toystore.Server.Resp;
 
-/// <summary>The choice whether a request runs, and in which form: at once, in the queue of its slot, or waiting for elements.</summary>
-internal sealed class CommandChoice(RespSession session, CommandTable commands, Monitors monitors, RequestOrder order)
+/// <summary>The choice whether a request runs, and in which form: at once, as an operation, or waiting for elements.</summary>
+internal sealed class CommandChoice(RespSession session, CommandTable commands, Monitors monitors)
 {
     /// <summary>Returns the command to run, or the reply if the request is queued, or not allowed in the session's state.</summary>
     public (Command? Command, Reply? Problem) Find(RespRequest request)
@@ -73,24 +73,12 @@ internal sealed class CommandChoice(RespSession session, CommandTable commands, 
     }
 
     // Returns the form of a command that takes the request's path.
-    private Command FormOf(Command command, StoreCommand store, RespRequest request)
-    {
-        var path = session.Keys.Paths.PathOf(store, request);
-        if (
-            path == CommandPath.AnyOwner
-            && (order.NeedsOwnRound(command) ? command.Writes : order.ShouldFollowJobs(command.InRun(request), request))
-        )
-        {
-            path = session.Keys.Paths.PathOf(store, request, followsJobs: true);
-            order.Runs.NotePlainAsJob();
-        }
-
-        return path switch
+    private Command FormOf(Command command, StoreCommand store, RespRequest request) =>
+        session.Keys.Paths.PathOf(store, request) switch
         {
             CommandPath.Waiting => command.Waiting!,
             CommandPath.Leader when command.MustBeAlone?.Invoke(request) == true => command with { IsAlone = true },
             CommandPath.Leader => command.Queued ?? command,
             _ => command,
         };
-    }
 }

@@ -34,14 +34,11 @@ internal readonly record struct PendingReply(ValueTask<Reply> Reply)
     /// </summary>
     public Task<bool>? Sent { get; init; }
 
-    /// <summary>Plain requests that were carried out together, whose replies are in one piece; null for other entries.</summary>
-    public PlainRequests? Plain { get; init; }
+    /// <summary><c>GET</c>s that follow each other; null for other entries.</summary>
+    public PipelinedGets? Gets { get; init; }
 
     /// <summary>Jobs that follow each other; null for other entries.</summary>
     public PipelinedJobs? Jobs { get; init; }
-
-    /// <summary>The end of the plain requests.</summary>
-    public Task? Ended { get; init; }
 
     /// <summary>
     /// The source to complete when all earlier entries have ended, for a marker that reports this. Null for other entries.

@@ -14,15 +14,12 @@ internal sealed class ReplyLoop(
     ReplyQueue queue,
     ReplyOutput output,
     RequestRunner runner,
-    ConnectionClosing closing,
+    RequestRecorder recorder,
     ValueMemoryPools rooms,
     TimeProvider time,
     ILogger logger
 )
 {
-    private const int SparesMax = 4;
-
-    private readonly Stack<PlainRequests> _spares = new(); // answered, and ready for reuse; guards itself
     private Task<bool>? _first; // replies that come before all in the queue; false if the client is gone
     private long _readyAt; // when the last reply that had to be awaited was ready
 
@@ -44,7 +41,14 @@ internal sealed class ReplyLoop(
                         isOpen = await output.WritePushesAsync(subscriptions);
                     }
 
-                    if (!pending.IsWake)
+                    if (pending.Gets is { } gets)
+                    {
+                        answered += TakeGetsBehind(gets);
+                        var count = gets.Count;
+                        isOpen = await AnswerGetsAsync(gets, isOpen);
+                        queue.NoteAnswered(count);
+                    }
+                    else if (!pending.IsWake)
                     {
                         queue.NoteNext();
                         isOpen = await (pending.Jobs is { } jobs ? AnswerJobsAsync(jobs, isOpen) : AnswerAsync(pending, isOpen)) && isOpen;
@@ -64,33 +68,34 @@ internal sealed class ReplyLoop(
     }
 
     /// <summary>
-    /// Answers plain requests that no other reply comes before. They need not pass the queue, which is the rule for a client that waits for
-    /// each reply. <paramref name="ending"/> is null while the batches are under way: if they are awaited here, no other method has to be
-    /// suspended.
+    /// Answers <c>GET</c>s that no other reply comes before. They need not pass the queue, which is the rule for a client that waits for each
+    /// reply.
     /// </summary>
-    public void AnswerFirst(PlainRequests plain, Task ofBatches, Task? ending)
+    public void AnswerFirst(PipelinedGets gets)
     {
         queue.CountFirst();
-        _first = AnswerFirstAsync(plain, ofBatches, ending);
+        _first = AnswerFirstAsync(gets);
     }
 
-    /// <summary>Returns plain requests that were answered and cleared, for reuse; null if there are none.</summary>
-    public PlainRequests? TakeSpare()
+    private async Task<bool> AnswerFirstAsync(PipelinedGets gets)
     {
-        lock (_spares)
-        {
-            return _spares.TryPop(out var spare) ? spare : null;
-        }
-    }
-
-    private async Task<bool> AnswerFirstAsync(PlainRequests plain, Task ofBatches, Task? ending)
-    {
-        var flushing = output.HasUnsent ? output.FlushAsync() : new ValueTask<bool>(true);
-        await ofBatches.ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
-        ending ??= runner.EndAsync(plain, ofBatches); // also if the client does not read
-        var isOpen = await AnswerPlainAsync(plain, ending, await flushing) && await output.FlushAsync();
+        var isOpen = await AnswerGetsAsync(gets, isOpen: !output.IsCut) && await output.FlushAsync();
         queue.NoteSent(1);
         return isOpen;
+    }
+
+    // Adds the GETs that have arrived while earlier replies were awaited. Returns the number of entries, with the first one.
+    private int TakeGetsBehind(PipelinedGets gets)
+    {
+        var entries = 1;
+        queue.NoteNext();
+        while (queue.Entries.TryPeek(out var next) && next.Gets is { } later && gets.TryAppend(later) && queue.Entries.TryRead(out _))
+        {
+            queue.NoteNext();
+            entries++;
+        }
+
+        return entries;
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -109,7 +114,7 @@ internal sealed class ReplyLoop(
             }
 
             isOpen = await AnswerAsync(jobs.TakeAnswered(number), isOpen) && isOpen;
-            queue.NoteJobAnswered();
+            queue.NoteAnswered(1);
         }
 
         return isOpen;
@@ -129,17 +134,11 @@ internal sealed class ReplyLoop(
             return await sent;
         }
 
-        var isThere = pending.Ended?.IsCompleted ?? pending.Reply.IsCompleted;
-        if (isOpen && !isThere && output.HasUnsent)
+        if (isOpen && !pending.Reply.IsCompleted && output.HasUnsent)
         {
             // Writes end in groups: after this pause, the replies of a whole group are sent together.
             await Task.Yield();
-            isOpen = (pending.Ended?.IsCompleted ?? pending.Reply.IsCompleted) || await output.FlushAsync();
-        }
-
-        if (pending is { Plain: { } plain, Ended: { } ended })
-        {
-            return await AnswerPlainAsync(plain, ended, isOpen);
+            isOpen = pending.Reply.IsCompleted || await output.FlushAsync();
         }
 
         if (isOpen && session is { Blocked: not null, Version: 3 })
@@ -205,49 +204,76 @@ internal sealed class ReplyLoop(
         return isOpen;
     }
 
+    // A key that the leader leaves unread is read by itself, and then the later ones are gathered again. Long values come one at a time.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<bool> AnswerPlainAsync(PlainRequests plain, Task ended, bool isOpen)
+    private async ValueTask<bool> AnswerGetsAsync(PipelinedGets gets, bool isOpen)
     {
-        try
+        while (gets.Count > 0)
         {
-            await ended;
-        }
-        catch (Exception problem)
-        {
-            Log.Failed(logger, problem);
-            closing.End(); // nobody knows which of the requests were done
-            return false;
-        }
-
-        var sent = 0;
-        for (var index = 0; isOpen && index < plain.Postponed.Count; index++)
-        {
-            var (at, command, request) = plain.Postponed[index];
-            output.WriteEncodedPart(plain.Replies.Span[sent..at]);
-            sent = at;
-            isOpen = await AnswerLateAsync(command, request);
-        }
-
-        output.WriteEncoded(isOpen ? plain.Replies.Span[sent..] : default);
-        runner.Finish(plain, Math.Max(plain.Began, _readyAt)); // time spent waiting for other replies does not count
-        _readyAt = time.GetTimestamp();
-        lock (_spares)
-        {
-            if (_spares.Count < SparesMax)
+            if (isOpen && !output.WasLong)
             {
-                _spares.Push(plain);
+                var reading = gets.ReadAsync();
+                isOpen = !output.HasUnsent || await output.FlushAsync();
+                try
+                {
+                    await reading;
+                }
+                catch (Exception problem)
+                {
+                    Log.Failed(logger, problem);
+                }
+
+                if (isOpen && !gets.IsAnswered && gets.Count > 1)
+                {
+                    return await AnswerAsJobsAsync(gets);
+                }
+
+                if (isOpen)
+                {
+                    gets.Answer(output, recorder, nextSince: Math.Max(gets.Began, _readyAt));
+                    _readyAt = time.GetTimestamp();
+                    isOpen = await output.FlushIfFullAsync();
+                }
+            }
+
+            if (gets.Count > 0)
+            {
+                isOpen = await AnswerAsync(EntryOf(gets, gets.Command, gets.Take(), new(Reply.Later.Instance)), isOpen) && isOpen;
             }
         }
 
-        return isOpen && await output.FlushIfFullAsync();
+        return isOpen;
     }
 
-    private async ValueTask<bool> AnswerLateAsync(Command command, RespRequest request)
+    // Without an answer from the leader, the requests wait for the next one together, or fall back in their order.
+    private async Task<bool> AnswerAsJobsAsync(PipelinedGets gets)
     {
-        var (reply, place) = await TakeRoomAsync(command, request, await runner.ReplyOfAsync(runner.RunLate(command, request)));
-        using var room = place;
-        return await output.WriteAsync(request.Place.FormOf(reply, session), isSilent: false) && await output.FlushAsync();
+        var get = gets.Command.Queued!;
+        var entries = new List<PendingReply>();
+        while (gets.Count > 0)
+        {
+            var request = gets.Take();
+            entries.Add(EntryOf(gets, get, request, queue.CountOnArrivalAsync(runner.RunLate(get, request))));
+        }
+
+        var isOpen = true;
+        foreach (var entry in entries)
+        {
+            isOpen = await AnswerAsync(entry, isOpen) && isOpen;
+        }
+
+        return isOpen;
     }
+
+    private static PendingReply EntryOf(PipelinedGets gets, Command get, RespRequest request, ValueTask<Reply> reply) =>
+        new(reply)
+        {
+            Command = get,
+            Request = request,
+            Place = request.Place,
+            Began = gets.Began,
+            IsCounted = get.IsJob,
+        };
 
     // Sends pushes until a blocking command has its reply. Returns false if the client is gone.
     private async Task<bool> PushUntilAsync(Task reply)

@@ -95,15 +95,19 @@ internal sealed class ReplyOutput(
         }
     }
 
-    /// <summary>Writes the encoded replies of plain requests: all of them, or those behind the last postponed one.</summary>
-    public void WriteEncoded(ReadOnlySpan<byte> replies)
+    /// <summary>Writes the reply to a <c>GET</c>: a value that is not large, or null for none.</summary>
+    public void WriteValue(ReadOnlyMemory<byte>? value)
     {
         _isLong = false;
-        pipe.Write(replies);
+        if (value is { } bytes)
+        {
+            ReplyWriter.WriteSmallBulk(pipe, bytes.Span);
+        }
+        else
+        {
+            ReplyWriter.Write(pipe, Reply.Null.Instance, session.Version);
+        }
     }
-
-    /// <summary>Writes the encoded replies that come before a postponed one.</summary>
-    public void WriteEncodedPart(ReadOnlySpan<byte> replies) => pipe.Write(replies);
 
     /// <summary>Writes a reply of any size.</summary>
     public ValueTask<bool> WriteAsync(Reply reply, bool isSilent)

@@ -26,7 +26,7 @@ internal sealed class ReplyQueue(RespSession session, Connections connections, I
     private long _added; // the number of entries so far
     private long _next; // the number of the entry that is next, counted from 1
     private PipelinedJobs? _lastJobs; // null unless they are the last entry; they may be answered already
-    private int _listed; // jobs in such entries that have not been answered
+    private int _listed; // jobs and gathered GETs that have not been answered
     private TaskCompletionSource? _hasRoom; // wakes the reader while it waits for one of them
     private bool _hasWritten; // the reader has written replies that are not sent yet
     private bool _mayReaderWrite;
@@ -73,10 +73,18 @@ internal sealed class ReplyQueue(RespSession session, Connections connections, I
         return isFull ? WaitForRoomAsync(queuing) : queuing;
     }
 
-    /// <summary>Notes that the loop has answered a job of a list.</summary>
-    public void NoteJobAnswered()
+    /// <summary>Queues <c>GET</c>s. Waits while too many requests have no answer.</summary>
+    public ValueTask AddGetsAsync(PipelinedGets gets)
     {
-        if (Interlocked.Decrement(ref _listed) < UnderwayMax && Volatile.Read(ref _hasRoom) is not null)
+        var isFull = Interlocked.Add(ref _listed, gets.Count) >= UnderwayMax;
+        var queuing = AddAsync(new PendingReply(default) { Gets = gets });
+        return isFull ? WaitForRoomAsync(queuing) : queuing;
+    }
+
+    /// <summary>Notes that the loop has answered so many jobs of a list, or queued <c>GET</c>s.</summary>
+    public void NoteAnswered(int count)
+    {
+        if (Interlocked.Add(ref _listed, -count) < UnderwayMax && Volatile.Read(ref _hasRoom) is not null)
         {
             Interlocked.Exchange(ref _hasRoom, null)?.SetResult();
         }

@@ -1,4 +1,3 @@
-using Toystore.Node.Jobs;
 using Toystore.Node.Routing;
 
 namespace Toystore.Server.Resp;
@@ -11,19 +10,15 @@ internal sealed class RequestOrder(RespSession session, IncomingRequests incomin
 {
     private bool _hasBlocked; // the bytes that are being parsed have had a blocking command
 
-    public ConnectionRuns Runs { get; } = new(session);
+    public ConnectionRuns Runs { get; } = new();
 
     /// <summary>True if the last blocking command came behind a request of this client for one of its keys.</summary>
     public bool FollowsOwnWrite { get; private set; }
 
     private bool HasNoLoop => session.Tracking is { Options.HasNoLoop: true };
 
-    /// <summary>Notes that more bytes are parsed now, and which order the cluster asks for; null if that is not known.</summary>
-    public void NoteArrival(JobOrder? orderOfCluster)
-    {
-        _hasBlocked = false;
-        Runs.OrderOfCluster = orderOfCluster ?? Runs.OrderOfCluster;
-    }
+    /// <summary>Notes that more bytes are parsed now.</summary>
+    public void NoteArrival() => _hasBlocked = false;
 
     public void NoteIfBlocking(Command command, RespRequest request)
     {
@@ -43,29 +38,16 @@ internal sealed class RequestOrder(RespSession session, IncomingRequests incomin
         }
     }
 
-    /// <summary>
-    /// True if a request must not share a round with the client's other requests for its keys. A read would be invalidated by the write
-    /// before it, and <c>NOLOOP</c> could not tell the client's own writes from those of others.
-    /// </summary>
-    public bool NeedsOwnRound(Command command) => session.Tracking is not null && (HasNoLoop || !command.Writes);
-
     /// <summary>True if a request, or the transaction that it runs, cannot join the run.</summary>
     public bool MustWait(Command command, RespRequest request, Transaction? transaction)
     {
         if (transaction is not null)
         {
-            return transaction.InRun().Any(part => Runs.MustWait(part with { NeedsOwnRound = HasNoLoop }));
+            return transaction.InRun().Any(part => Runs.MustWait(part with { IsAloneOnKeys = HasNoLoop }));
         }
 
         return (command.FollowsWrites && Runs.HoldsBackMessages) || (command.UsesKeys && Runs.MustWait(InRun(command, request)));
     }
-
-    /// <summary>
-    /// True if a plain request should be sent as a job. A large value is cheaper on the plain path, and a read there need not keep it in
-    /// memory until its reply is next.
-    /// </summary>
-    public bool ShouldFollowJobs(in RunRequest plain, RespRequest request) =>
-        !output.WasLong && ValueMemory.IsSmall(request.Length) && Runs.ShouldFollowJobs(plain);
 
     /// <summary>Adds a request, or the transaction that it runs, to the run.</summary>
     public void Add(Command command, RespRequest request, Transaction? transaction, bool isPostponed)
@@ -110,9 +92,11 @@ internal sealed class RequestOrder(RespSession session, IncomingRequests incomin
         return true;
     }
 
+    // With client-side caching, a read would be invalidated by the write before it, and NOLOOP could not tell the client's own writes from
+    // those of others.
     private RunRequest InRun(Command command, RespRequest request) =>
         command.InRun(request) with
         {
-            NeedsOwnRound = NeedsOwnRound(command),
+            IsAloneOnKeys = session.Tracking is not null && (HasNoLoop || !command.Writes),
         };
 }

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Toystore.Commands;
-using Toystore.Node.Jobs;
 using Toystore.Tasks;
 
 namespace Toystore.Server.Resp;
@@ -78,20 +77,6 @@ internal sealed class RequestRunner(
     /// <summary>Notes that the reply to a tracked request has been written.</summary>
     public void NoteAnswered(TrackedRequest tracked, Reply reply) => connections.Tracker.NoteAnswered(tracked, reply);
 
-    /// <summary>Completes when plain requests may be answered (<see cref="PlainRequests.EndAsync"/>).</summary>
-    public Task EndAsync(PlainRequests plain, Task ofBatches)
-    {
-        var ending = plain.EndAsync(ofBatches, session);
-        return connections.Tracker.Count == 0 ? ending : InvalidateAsync(plain, ending);
-    }
-
-    /// <summary>Records plain requests whose replies have been written, and releases them.</summary>
-    public void Finish(PlainRequests plain, long began)
-    {
-        plain.Observe(recorder, began);
-        plain.Clear();
-    }
-
     private async ValueTask<Reply> PrepareAndRunLateAsync(Command command, RespRequest request, TrackedRequest tracked)
     {
         tracked.AwaitsPreparation = false;
@@ -104,9 +89,7 @@ internal sealed class RequestRunner(
         connections.Tracker.NoteBegun(tracked);
         try
         {
-            return await (
-                NeedsTransaction(command, request) ? RunAsTransactionAsync(command, request) : command.RunAsync(session, request)
-            );
+            return await command.RunAsync(session, request);
         }
         finally
         {
@@ -114,37 +97,6 @@ internal sealed class RequestRunner(
             {
                 await connections.Tracker.AfterWriteAsync(tracked);
             }
-        }
-    }
-
-    // NOLOOP needs the footprint of a job, and only a transaction makes one job of an MSET or a DEL of several keys.
-    private bool NeedsTransaction(Command command, RespRequest request) =>
-        request.Tracked is { ToldBefore: not null }
-        && command is { IsQueued: false, Store: { } store }
-        && store.IsPlain(request)
-        && ValueMemory.IsSmall(request.Length)
-        && session is { R: null, W: null };
-
-    private async ValueTask<Reply> RunAsTransactionAsync(Command command, RespRequest request)
-    {
-        var reply = await session.Keys.RunAsync(new Job([request.Kept()]) { IsTransaction = true, Footprint = request.Tracked!.Footprint });
-
-        // A transaction has limits that the command does not have. A refused one has changed nothing.
-        if (reply is Reply.Error && !Errors.IsUnknown(reply))
-        {
-            request.Tracked.Footprint!.Clear();
-            return await command.RunAsync(session, request);
-        }
-
-        return reply is Reply.Array([var only]) ? only : reply;
-    }
-
-    private async Task InvalidateAsync(PlainRequests plain, Task ending)
-    {
-        await ending;
-        if (plain.KeysWritten() is { Count: > 0 } keys)
-        {
-            await connections.Tracker.AfterWriteAsync(keys);
         }
     }
 }

@@ -7,7 +7,7 @@ using Toystore.Tasks;
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// Begins each request that joins no batch. It first waits for whatever holds the request back: earlier requests, <c>CLIENT PAUSE</c>, and
+/// Begins each request that is not gathered. It first waits for whatever holds the request back: earlier requests, <c>CLIENT PAUSE</c>, and
 /// other large writes. Only the connection's reader uses this, and it reads no later request meanwhile.
 /// </summary>
 internal sealed class RequestStarter(

@@ -3,8 +3,8 @@ using System.Net.Sockets;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Toystore.Commands;
+using Toystore.Node;
 using Toystore.Node.Blocking;
-using Toystore.Node.Sockets;
 
 namespace Toystore.Server.Resp;
 
@@ -13,10 +13,10 @@ namespace Toystore.Server.Resp;
 /// requests. A request that could take effect out of order begins when the earlier ones have ended (<see cref="RequestOrder"/>).
 /// </summary>
 /// <remarks>
-/// Two loops share the work. The <em>reader</em>, here, takes each request and begins it: in a batch if it is plain, and otherwise by
-/// itself. The <see cref="ReplyLoop"/> awaits the replies and sends them. While no reply is queued, the reader writes replies itself.
+/// Two loops share the work. The <em>reader</em>, here, takes each request and begins it: a <c>GET</c> with its neighbours, and any
+/// other by itself. The <see cref="ReplyLoop"/> awaits the replies and sends them. While none is queued, the reader writes them itself.
 /// <code>
-/// IncomingRequests ─► reader ─┬─ PlainPipeline ───┬─► ReplyQueue ─► ReplyLoop ─► ReplyOutput
+/// IncomingRequests ─► reader ─┬─ GetGatherer ─────┬─► ReplyQueue ─► ReplyLoop ─► ReplyOutput
 ///                             └─ RequestStarter ──┘
 /// </code>
 /// </remarks>
@@ -25,13 +25,13 @@ internal sealed class RespConnection : IDisposable
     private readonly RespSession _session;
     private readonly RespStats _stats;
     private readonly ValueMemoryPools _rooms;
-    private readonly RespBatches? _batches;
+    private readonly ToystoreNode? _node;
     private readonly ConnectionClosing _closing;
     private readonly IncomingRequests _incoming;
     private readonly ReplyQueue _queue;
     private readonly ReplyLoop _replies;
     private readonly RequestOrder _order;
-    private readonly PlainPipeline _plain;
+    private readonly GetGatherer _gets;
     private readonly RequestStarter _starter;
     private readonly PipelinePause _pause;
     private readonly CacheWrites _cacheWrites;
@@ -44,7 +44,7 @@ internal sealed class RespConnection : IDisposable
         RequestRecorder recorder,
         int bulkBytesMax,
         ValueMemoryPools rooms,
-        RespBatches? batches,
+        ToystoreNode? node,
         TimeProvider time,
         ILogger logger
     )
@@ -52,19 +52,19 @@ internal sealed class RespConnection : IDisposable
         _session = session;
         _stats = connections.Stats;
         _rooms = rooms;
-        _batches = batches;
+        _node = node;
         _closing = new ConnectionClosing(pipe.Input, session, time);
         var runner = new RequestRunner(session, commands, connections, recorder, logger);
         var output = new ReplyOutput(pipe.Output, session, connections.Stats, runner, _closing, time);
         _incoming = new IncomingRequests(pipe.Input, bulkBytesMax, session, output, _closing, time);
         _queue = new ReplyQueue(session, connections, _incoming, output);
-        _replies = new ReplyLoop(session, _queue, output, runner, _closing, rooms, time, logger);
+        _replies = new ReplyLoop(session, _queue, output, runner, recorder, rooms, time, logger);
         _order = new RequestOrder(session, _incoming, _queue, output);
-        _plain = new PlainPipeline(session, commands, connections, batches, _order, runner, _queue, _replies, output, time);
-        var choice = new CommandChoice(session, commands, connections.Monitors, _order);
+        _gets = new GetGatherer(session, commands, connections, node, _order, _queue, _replies, output, time);
+        var choice = new CommandChoice(session, commands, connections.Monitors);
         _starter = new RequestStarter(session, connections, rooms.Jobs, choice, _order, runner, _incoming, _queue, output, time);
-        _pause = new PipelinePause(batches, _plain, _order, _queue);
-        _cacheWrites = new CacheWrites(session, commands, _plain, _incoming, _queue);
+        _pause = new PipelinePause(node, _order, _queue);
+        _cacheWrites = new CacheWrites(session, commands, _gets, _incoming, _queue);
     }
 
     /// <summary>Serves the connection until either side closes it.</summary>
@@ -80,7 +80,7 @@ internal sealed class RespConnection : IDisposable
         catch (RespException problem)
         {
             _session.IsEnding = true;
-            await _plain.EndAsync();
+            await _gets.EndAsync();
             await _queue.AddAsync(new PendingReply(new ValueTask<Reply>(new Reply.Error($"ERR Protocol error: {problem.Message}"))));
         }
         catch (Exception end) when (ConnectionClosing.IsEnd(end) || end is ChannelClosedException)
@@ -91,7 +91,7 @@ internal sealed class RespConnection : IDisposable
         {
             try
             {
-                await _plain.EndAsync(); // also after a mistake of the server: until then these requests hold up others of the same keys
+                await _gets.EndAsync();
             }
             finally
             {
@@ -127,45 +127,41 @@ internal sealed class RespConnection : IDisposable
 
             _incoming.NoteArrival();
             _queue.TakeOutput();
-            _order.NoteArrival(_batches?.Order);
+            _order.NoteArrival();
             var unparsed = _incoming.Input.Unparsed.Length;
             while (!_session.IsEnding)
             {
-                if (_session.IsAdmitted && _incoming.Parser.ParseAhead(ref _incoming.Input.Unparsed) is { Length: > 1 } ahead)
+                if (_session.IsAdmitted)
                 {
-                    _batches?.Prefetch(ahead, _session.Database);
+                    _incoming.Parser.ParseAhead(ref _incoming.Input.Unparsed);
                 }
 
                 if (_incoming.Next() is { } request)
                 {
-                    if (_pause.IsDueBefore(request))
-                    {
-                        await _pause.WaitAsync();
-                    }
-
-                    _pause.NoteTaken();
                     request.Database = _session.Transaction?.Database ?? _session.Database;
-                    if (_batches?.Caches is { WantsRequests: true } caches && !await _cacheWrites.PassAsync(caches, request))
+                    if (_node?.Caches is { WantsRequests: true } caches && !await _cacheWrites.PassAsync(caches, request))
                     {
                         _session.IsEnding = true;
                         request.Dispose();
                         break;
                     }
 
-                    // A request that cannot join the open batch may join the next one.
-                    _plain.Choose(request);
-                    var isBatched =
-                        (!_plain.IsFull && _plain.TryBegin(request)) || (await _plain.EndBeforeAsync(request) && _plain.TryBegin(request));
-                    if (!isBatched)
+                    if (!_gets.TryAdd(request))
                     {
+                        await _gets.EndAsync();
+                        await _pause.BeforeAsync(request);
                         await _starter.BeginAsync(request);
+                    }
+                    else if (_gets.Count == PipelinedGets.CountMax)
+                    {
+                        await _gets.EndAsync();
                     }
                 }
                 else if (_incoming.Parser.Wanted > 0)
                 {
                     // A large argument is read only once there is memory for it.
-                    await _plain.EndAsync();
-                    var room = _rooms.Writes.For(isLocal: _batches?.IsLocal(_incoming.Parser.Unfinished) == true);
+                    await _gets.EndAsync();
+                    var room = _rooms.Writes.For(isLocal: _incoming.Parser.Unfinished.HasLocalKey(_node));
                     _incoming.Parser.Grant(await room.TakeAsync(_incoming.Parser.Wanted));
                 }
                 else
@@ -175,12 +171,7 @@ internal sealed class RespConnection : IDisposable
             }
 
             _stats.Add(RespCount.BytesIn, unparsed - _incoming.Input.Unparsed.Length);
-            if (_plain.BeginInRound())
-            {
-                await SocketLoop.EndOfIteration; // nothing more arrives before, and the replies then need not pass the queue if they are there
-            }
-
-            await _plain.EndAsync();
+            await _gets.EndAsync();
             await _cacheWrites.EndAsync();
             _incoming.Input.Release();
             _incoming.CountUnfinished();

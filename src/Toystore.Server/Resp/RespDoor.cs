@@ -33,7 +33,6 @@ internal sealed class RespDoor : ConnectionHandler
     private readonly Backlogs _backlogs;
     private readonly EndpointAccess _access;
     private readonly ILogger _logger;
-    private readonly RespBatches? _batches; // null if the store is no node
     private readonly SentinelCommands? _sentinel; // null unless the endpoint is a Sentinel's
     private readonly ClientFailover? _failover; // null for a Sentinel, and if the store is no node
     private readonly ToystoreNode? _node;
@@ -52,7 +51,6 @@ internal sealed class RespDoor : ConnectionHandler
         _time = time;
         _connections = new Connections(time) { Tracker = new Tracker(() => node?.Feed) };
         _activity = node is not null && options.SentinelName is null ? node.Activity : new ClientActivity(time);
-        _batches = node is null ? null : new RespBatches(node, time);
         _valueBytesMax = options.ValueBytesMax;
         _access = options.Access ?? new EndpointAccess([], node?.Access, time) { TrustsAll = options.TrustsClients };
         _rooms = options.Rooms ?? new ValueMemoryPools(MemoryBudgets.OfProcess.ClientValues, time);
@@ -153,7 +151,7 @@ internal sealed class RespDoor : ConnectionHandler
                 new RequestRecorder(_activity, session, _time),
                 _valueBytesMax,
                 _rooms,
-                _batches,
+                _node,
                 _time,
                 _logger
             );

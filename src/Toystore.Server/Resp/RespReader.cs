@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Runtime.InteropServices;
 using Toystore.Commands;
 
 namespace Toystore.Server.Resp;
@@ -92,14 +91,14 @@ internal sealed class RespReader(int bulkBytesMax) : IDisposable
     }
 
     /// <summary>
-    /// Parses the next requests of a client that has authenticated, as far as they are small and whole, and shows them. <see cref="Read"/>
+    /// Parses the next requests of a client that has authenticated, as far as they are small and whole, in one pass. <see cref="Read"/>
     /// returns them next. Does nothing while there are such requests, or one has begun.
     /// </summary>
-    public ReadOnlySpan<RespRequest> ParseAhead(ref ReadOnlySequence<byte> input)
+    public void ParseAhead(ref ReadOnlySequence<byte> input)
     {
         if (_returned < _ahead.Count || _missing > 0 || input.IsEmpty)
         {
-            return default;
+            return;
         }
 
         _ahead.Clear();
@@ -118,7 +117,6 @@ internal sealed class RespReader(int bulkBytesMax) : IDisposable
         }
 
         input = input.Slice(taken);
-        return CollectionsMarshal.AsSpan(_ahead);
     }
 
     /// <summary>Releases the requests that will not be completed or returned.</summary>

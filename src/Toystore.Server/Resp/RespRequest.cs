@@ -1,5 +1,6 @@
 using System.Buffers;
 using Toystore.Commands;
+using Toystore.Node;
 using Toystore.Node.Jobs;
 
 namespace Toystore.Server.Resp;
@@ -139,6 +140,9 @@ internal sealed class RespRequest : Words, IDisposable
     /// Notes a problem, unless there is one already. What comes after it is counted but not kept, so that the next request can be read.
     /// </summary>
     public void Refuse(string problem) => Problem ??= problem;
+
+    /// <summary>True if the first argument is a local key. That decides which limits the request is under.</summary>
+    public bool HasLocalKey(ToystoreNode? node) => this is { Problem: null, Count: > 1 } && node?.IsLocal(Word(1)) == true;
 
     /// <summary>True if the request holds room for large arguments.</summary>
     public bool HasRoom => _places is not null;

@@ -1,6 +1,5 @@
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
 using Toystore.Node.Routing;
 
@@ -16,8 +15,6 @@ internal sealed class Transaction(int database)
 
     private readonly List<(Command Command, WordList Request)> _requests = [];
     private long _bytes;
-    private Slot? _slot; // of its first key
-    private bool _spansSlots;
 
     /// <summary>The requests, in their order.</summary>
     public IReadOnlyList<(Command Command, WordList Request)> Requests => _requests;
@@ -32,7 +29,7 @@ internal sealed class Transaction(int database)
     public bool IsSpoiled { get; private set; }
 
     /// <summary>
-    /// True if the transaction may be under way together with other requests of its connection, as a command in the queue of its slot is:
+    /// True if the transaction may be under way together with other requests of its connection, as any operation is:
     /// it is small, names all its keys, and has no commands of the endpoint but messages.
     /// </summary>
     public bool SuitsQueue =>
@@ -71,7 +68,7 @@ internal sealed class Transaction(int database)
         {
             if (command.Store is not null)
             {
-                yield return command.InRun(request, _spansSlots ? RunKind.InWideTransaction : RunKind.Job);
+                yield return command.InRun(request) with { Way = RunWay.Log };
             }
         }
     }
@@ -110,7 +107,6 @@ internal sealed class Transaction(int database)
         if (!IsSpoiled)
         {
             _requests.Add((command, kept));
-            NoteSlots(command, kept);
             if (command.Selects is { } role && role.Select(kept, out var selected) is null)
             {
                 Database = selected;
@@ -129,18 +125,5 @@ internal sealed class Transaction(int database)
         Memory = 0;
         _requests.Clear();
         return problem;
-    }
-
-    private void NoteSlots(Command command, Words request)
-    {
-        foreach (var index in command.KeysOf(request))
-        {
-            if (command.Store is not null)
-            {
-                var slot = Slot.Of(request.Word(index));
-                _slot ??= slot;
-                _spansSlots |= _slot != slot;
-            }
-        }
     }
 }

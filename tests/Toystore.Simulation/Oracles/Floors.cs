@@ -109,7 +109,7 @@ internal sealed class Floors : IOracle
         var row = slot.Index / FloorRecords.SlotsOfARow;
         var floors = new ulong[FloorRecords.SlotsOfARow];
         var shown = new StoreRead(StoreReadStatus.Found, _cluster.OnDisk(node, FloorRecords.PlaceOf(row), synced: false));
-        return engine.Records.Writable is (StoreWrite.Full or StoreWrite.ReadOnly)
+        return engine.Coordination.Store.Writable is (StoreWrite.Full or StoreWrite.ReadOnly)
             && FloorRecords.TryRead(row, shown, floors)
             && floors[slot.Index % FloorRecords.SlotsOfARow] == engine.Floors[slot].Value;
     }

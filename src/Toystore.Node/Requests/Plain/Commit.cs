@@ -215,7 +215,7 @@ internal sealed partial class Commit(CommitServices services, ClusterSnapshot cl
             }
         }
 
-        return container is { HasOnlyStrings: true, Siblings: [{ ContentEncoding: null, Value.Length: <= RequestBatch.ValueBytesMax }] };
+        return container is { HasOnlyStrings: true, Siblings: [{ ContentEncoding: null, Value.Length: <= WriteGroup.ValueBytesMax }] };
     }
 
     // Returns false if the set has to wait for more answers.

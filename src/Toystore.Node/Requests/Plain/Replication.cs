@@ -10,7 +10,7 @@ namespace Toystore.Node.Requests;
 
 /// <summary>
 /// Brings new writes of any slots from this node to their other owners, in one message to each. <see cref="WriteQuorum"/> decides each
-/// write by itself. Plain batches (<see cref="BatchedWrites"/>) and the leaders' rounds (<see cref="Commit"/>) both end here; a write that
+/// write by itself. Plain batches (<c>BatchedWrites</c>) and the leaders' rounds (<see cref="Commit"/>) both end here; a write that
 /// too few owners have stored is retried alone (<see cref="QuorumWriteCall"/>). For one use.
 /// </summary>
 internal sealed class Replication(WriteSpreader spreader, BatchCallsServices batchCallsServices, ClusterSnapshot cluster, int writes)

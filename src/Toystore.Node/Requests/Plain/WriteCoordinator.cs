@@ -11,7 +11,7 @@ using Toystore.Tasks;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Coordinates the write of a key that this node owns (Dynamo §4.5): finds out what the write replaces, and hands it to a batch or to the
+/// Coordinates the write of a key that this node owns (Dynamo §4.5): finds out what the write replaces, and hands it to the
 /// <see cref="WriteSpreader"/>. If no owner can be reached, this node coordinates as a stand-in (§4.6). The caller has checked all options
 /// except those that depend on the key's owners.
 /// </summary>
@@ -24,7 +24,6 @@ internal sealed partial class WriteCoordinator(
     QuorumReader reader,
     WriteSpreader spreader,
     CounterWrites counterWrites,
-    SingleWrites singles,
     LastWriteQuestionServices lastWriteQuestionServices,
     OrderedWriteServices orderedWriteServices,
     NodeLimits limits,
@@ -71,18 +70,6 @@ internal sealed partial class WriteCoordinator(
             return Refusals.Held;
         }
 
-        // Try a batch first; StartsAgain here means that the batch did not carry out the write. A batch decides by the key's policy what a
-        // write replaces, so it cannot take a replacing write of a key with another policy.
-        if (!replaces || keyPolicy == ConflictPolicy.Replace)
-        {
-            var covers = isLastWrite || replaces ? Coverage.All : Coverage.Seen;
-            var batched = await singles.TryAsync(cluster, key, value, seen, covers, options, order, deadline);
-            if (!batched.StartsAgain)
-            {
-                return batched;
-            }
-        }
-
         var needed = OwnersNeeded.Of(cluster, slot, options.W);
         var quorums = cluster.Ring.QuorumsOf(slot);
         var request = new CoordinatedWrite(cluster, key, slot, value, options, needed, quorums, RequestQuorums.IsSloppy(options), deadline)
@@ -120,7 +107,7 @@ internal sealed partial class WriteCoordinator(
             ?? (options.Precondition is Precondition.Unchanged unchanged ? ReadToken(cluster, slot, unchanged.Since, out since) : null);
     }
 
-    // Chooses what a write outside a batch has to ask the owners first.
+    // Chooses what a write has to ask the owners first.
     private ValueTask<WriteAttempt> WriteAloneAsync(in CoordinatedWrite request, VersionVector seen, WriteOrder order, bool isLastWrite)
     {
         if (order != WriteOrder.None)

@@ -29,8 +29,8 @@ public sealed class ForeignKeysTests : IAsyncLifetime
             await RedisServer.UntilAsync("the nodes have started", async () => await PutAsync(key, "0") is WriteOutcome.Done);
         }
 
-        _own = keys.First(key => _nodes[0].MayOwn(key));
-        _foreign = [.. keys.Where(key => !_nodes[0].MayOwn(key))];
+        _own = keys.First(key => _nodes[0].Owns(key));
+        _foreign = [.. keys.Where(key => !_nodes[0].Owns(key))];
         _server = new RespServer(store: _nodes[0], node: _nodes[0]);
     }
 

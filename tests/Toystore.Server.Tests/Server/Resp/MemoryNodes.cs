@@ -1,5 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
+using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Storage;
 using Toystore.Tests.Storage.Redis;
@@ -30,6 +32,9 @@ internal static class MemoryNodes
         );
         return node;
     }
+
+    /// <summary>True if a running node has a copy of a key.</summary>
+    public static bool Owns(this ToystoreNode node, Key key) => node.Running!.Snapshot.Owns(Slot.Of(key));
 
     /// <summary>Returns one member of a cluster, not started yet.</summary>
     public static ToystoreNode NodeOf(

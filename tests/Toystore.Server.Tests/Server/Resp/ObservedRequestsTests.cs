@@ -35,14 +35,13 @@ public sealed class ObservedRequestsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Only_a_sampled_write_leaves_its_batch_and_the_sampler_is_asked_once_for_each()
+    public async Task The_sampler_is_asked_once_for_each_write()
     {
         using var listener = Listen(decision => decision == 4 ? 0 : null);
         await PipelineAsync([.. Enumerable.Range(1, 8).Select(static number => $"SET key{number} v")]);
-        Assert.Equal([3, 1, 4], _store.Asked.Select(static asked => asked.Batch.Changes.Length));
         Assert.Equal(8, _decisions);
-        Assert.Equal(["store.write", "put"], _spans.Select(static span => span.OperationName).Where(static name => name != "store.read"));
-        Assert.Equal(Enumerable.Repeat("put", 8), _measured.Take());
+        Assert.Equal(["set"], _spans.Where(static span => span.Parent is null).Select(static span => span.OperationName));
+        Assert.Equal(Enumerable.Repeat("set", 8), _measured.Take());
     }
 
     [Fact]
@@ -58,7 +57,7 @@ public sealed class ObservedRequestsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Packed_reads_are_measured_and_sampled_under_the_names_of_their_commands()
+    public async Task Reads_are_measured_and_sampled_under_the_names_of_their_commands()
     {
         using var listener = Listen(static decision => decision == 2 ? 0 : null);
         await PipelineAsync("HLEN a", "HLEN b", "SCARD c");
@@ -67,20 +66,20 @@ public sealed class ObservedRequestsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Keys_that_leave_their_batch_count_once()
+    public async Task A_GET_that_the_leader_leaves_unread_counts_once()
     {
         await PipelineAsync("HSET hash f v");
         Assert.Equal(["hset"], _measured.Take());
-        await PipelineAsync("MGET k k hash"); // the batch has read two keys when it refuses the third
+        await PipelineAsync("GET k", "GET hash", "GET k");
         Assert.Equal(["get", "get", "get invalid"], _measured.Take().Order(StringComparer.Ordinal));
     }
 
     [Fact]
-    public async Task A_write_that_fails_in_its_batch_counts_as_one_failure()
+    public async Task A_write_that_fails_counts_as_one_failure()
     {
         _store.Rule = static _ => StoreWrite.Failed;
         await PipelineAsync("SET a 1", "SET b 2");
-        Assert.Equal(["put unknown", "put unknown"], _measured.Take());
+        Assert.Equal(["set unknown", "set unknown"], _measured.Take());
         Assert.Equal(2, (await _node.StatusAsync(TestContext.Current.CancellationToken)).Members[0].Node!.Failures);
     }
 

@@ -40,7 +40,7 @@ public sealed class RespReaderTests
     {
         using var reader = new RespReader(BulkBytesMax);
         var input = new ReadOnlySequence<byte>(Encoding.Latin1.GetBytes(Encode(["GET", "a"]) + Encode(["GET", "b"]) + "*1\r\nPING\r\n"));
-        Assert.Equal(2, reader.ParseAhead(ref input).Length);
+        reader.ParseAhead(ref input);
         Assert.Equal(("a", "b"), (reader.Read(ref input)!.Text(1), reader.Read(ref input)!.Text(1)));
         Assert.Throws<RespException>(() => reader.Read(ref input));
     }

@@ -15,7 +15,7 @@ internal sealed class RespServer
     /// <summary>
     /// Asks for <paramref name="token"/> if there is one, and takes values of up to <paramref name="valueBytesMax"/>, and of up to
     /// <paramref name="bodiesBytesMax"/> together. <paramref name="store"/>: instead of <see cref="Store"/>. <paramref name="node"/>: to
-    /// carry out plain requests together.
+    /// run operations.
     /// </summary>
     public RespServer(
         string? token = null,

@@ -12,6 +12,7 @@ namespace Toystore.Tests.Server.Resp;
 public sealed class UnreadKeysTests : IAsyncLifetime
 {
     private readonly List<ToystoreNode> _nodes = [];
+    private readonly MemoryStore _survivor = new();
     private RespServer _server = null!;
     private string _tag = "";
 
@@ -19,12 +20,12 @@ public sealed class UnreadKeysTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _nodes.AddRange(MemoryNodes.Of(copies: 2, new MemoryStore(), new MemoryStore(), new MemoryStore()));
+        _nodes.AddRange(MemoryNodes.Of(copies: 2, new MemoryStore(), _survivor, new MemoryStore()));
         await Task.WhenAll(_nodes.Select(node => node.StartAsync(Cancel)));
         _server = new RespServer(store: _nodes[0], node: _nodes[0], time: TimeProvider.System);
         await using var client = _server.Connect();
         await RedisServer.UntilAsync("the nodes have started", async () => await client.AskAsync("SET first 1") == "+OK");
-        _tag = Enumerable.Range(0, 100).Select(static number => $"{{{number}}}").First(tag => !_nodes[0].MayOwn(tag));
+        _tag = Enumerable.Range(0, 100).Select(static number => $"{{{number}}}").First(tag => !_nodes[0].Owns(tag));
 
         // Atomic operations reach both owners, and no stand-in.
         await RedisServer.UntilAsync("both owners have the keys", async () =>
@@ -76,7 +77,7 @@ public sealed class UnreadKeysTests : IAsyncLifetime
     private async Task<Sibling> LastWriteAsync(Key key)
     {
         var place = StoreKey.Data(key);
-        Assert.True(RecordFormat.TryDecode(place, (await _nodes[1].Records!.GetAsync(place, Cancel)).Bytes, out var container, out _));
+        Assert.True(RecordFormat.TryDecode(place, (await _survivor.GetAsync(place, Cancel)).Bytes, out var container, out _));
         return container.LastWrite!;
     }
 }

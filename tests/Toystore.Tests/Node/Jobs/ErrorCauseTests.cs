@@ -120,17 +120,6 @@ public sealed class ErrorCauseTests
             cluster.Nodes[0].Store.ReleaseReads();
         });
 
-    [Fact]
-    public void A_batch_that_begins_too_late_says_to_try_again() =>
-        TestCluster.Run(async cluster =>
-        {
-            var batch = cluster.Nodes[0].Engine.BatchAfter(null);
-            Assert.True(batch.TryWrite("lww:k", "v"u8.ToArray()));
-            await cluster.PassAsync(10_000);
-            await batch.EndAsync();
-            Assert.Equal("TRYAGAIN", WordOf(Errors.Of(batch.AttemptOf(0).Outcome!)));
-        });
-
     private static Reply Passed(Reply reply) => JobCodec.DecodeReplies(JobCodec.Encode([reply]))![0];
 
     private static string WordOf(Reply error) => ((Reply.Error)error).Text.Split(' ')[0];

@@ -1,10 +1,6 @@
 using Toystore.Commands;
-using Toystore.Core.Placement;
-using Toystore.Node.Peers;
-using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
-using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Requests;
@@ -19,29 +15,6 @@ public sealed class ErrorTextTests
     [InlineData(0, 0, "Cause.")]
     public void A_failed_read_counts_its_answers_only_if_they_were_too_few(int needed, int got, string explanation) =>
         Assert.Equal(explanation, new ReadOutcome.Unavailable(needed, got, "Cause.").Explanation);
-
-    [Fact]
-    public void A_write_that_W_owners_hold_is_not_called_unknown_for_lack_of_copies() =>
-        TestCluster.Run(async cluster =>
-        {
-            var key = cluster.KeyOf(0, 1, 2);
-            await cluster.AskAsync(0, $"incr {key}");
-            cluster.Delay(1, static request => request is PeerRequest.Store or PeerRequest.StorePlain, 700, 0, 2);
-            var lastWrite = new WriteOptions { Policy = ConflictPolicy.LastWriteWins };
-            var writing = cluster[1].PutAsync(key, TestCluster.Value("100"), lastWrite).AsTask();
-            await cluster.PassAsync(5);
-
-            // The leader cannot reach the write's coordinator, so it cancels the notices before the write arrives.
-            foreach (var other in (int[])[0, 2])
-            {
-                cluster.Link(other, 1).Rule = static _ => Passage.Refuse;
-                cluster.Link(other, 1).Believed = PeerState.Refusing;
-            }
-
-            Assert.Equal("2", await cluster.AskAsync(0, $"incr {key}"));
-            var unknown = Assert.IsType<WriteOutcome.Unknown>(await writing);
-            Assert.StartsWith("The write is stored, but later requests may miss it", unknown.Detail, StringComparison.Ordinal);
-        });
 
     [Fact]
     public void One_full_disk_is_not_reported_as_those_of_all_owners() =>

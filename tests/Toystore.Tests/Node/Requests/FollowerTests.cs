@@ -5,7 +5,6 @@ using Toystore.Node.Peers.Messages;
 using Toystore.Simulation.Worlds;
 using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
-using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Requests;
@@ -17,10 +16,9 @@ public sealed class FollowerTests
     private static readonly RegionPlan Two = new();
 
     [Theory]
-    [InlineData(3, true)]
-    [InlineData(3, false)]
-    [InlineData(1, true)]
-    public void A_plain_write_reaches_each_owner_in_the_other_region_promptly_and_once(int inWest, bool batches) =>
+    [InlineData(3)]
+    [InlineData(1)]
+    public void A_plain_write_reaches_each_owner_in_the_other_region_promptly_and_once(int inWest) =>
         Distant.Run(
             new RegionPlan(3, inWest),
             async cluster =>
@@ -32,8 +30,7 @@ public sealed class FollowerTests
                 Assert.Equal("2 2 2", await cluster.CopiesInAsync("east", "local/b"));
                 await cluster.PassAsync(5000);
                 Assert.Equal([2, 2, 2], Batches(cluster).Select(batch => batch.Each.Length));
-            },
-            batches
+            }
         );
 
     [Theory]
@@ -51,12 +48,12 @@ public sealed class FollowerTests
         });
 
     [Fact]
-    public void A_proposal_that_is_not_chosen_reaches_no_follower() => Distant.Run(Two, async cluster =>
+    public void A_write_that_is_not_committed_reaches_no_follower() => Distant.Run(Two, async cluster =>
         {
-            var voters = cluster.OwnersOf("k");
-            Assert.Equal("1", await cluster.AskAsync(voters[0], "incr k"));
-            cluster.Lose(voters[0], VoteKind.Propose, voters[1..]);
-            _ = cluster.AskAsync(voters[0], "incr k");
+            var leader = cluster.Leader();
+            Assert.Equal("1", await cluster.AskAsync(leader, "incr k"));
+            cluster.Delay(leader, static request => request is PeerRequest.ToVoter, 1000, cluster.NodesIn("east").Except([leader]));
+            _ = cluster.AskAsync(leader, "incr k");
             await cluster.PassAsync(400);
             Assert.Equal("1 1 1", await cluster.CopiesInAsync("west", "k"));
         });

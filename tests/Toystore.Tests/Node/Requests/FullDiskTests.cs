@@ -9,7 +9,7 @@ public sealed class FullDiskTests
 {
     [Fact]
     public void A_cluster_whose_disks_are_full_can_be_emptied() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == 0);
             await cluster.PutAsync(0, key, "v");
@@ -26,7 +26,7 @@ public sealed class FullDiskTests
     [InlineData(1)]
     [InlineData(3)]
     [InlineData(5)]
-    public void Commands_that_only_remove_run_on_full_disks(int nodes) => TestCluster.RunBothWays(new ClusterShape(nodes), async cluster =>
+    public void Commands_that_only_remove_run_on_full_disks(int nodes) => TestCluster.Run(new ClusterShape(nodes), async cluster =>
         {
             await AskAsync(cluster, "sadd {t}set a b c; rpush {t}list a b c; hset {t}hash a 1; set {t}string v");
             FillDisks(cluster);
@@ -46,7 +46,7 @@ public sealed class FullDiskTests
     [InlineData(0)]
     [InlineData(2)]
     public void A_pop_is_not_failed_by_a_push_that_comes_with_it(int roomy) =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await AskAsync(cluster, "rpush {t} a b c d");
             FillDisks(cluster, but: roomy < 0 ? -1 : cluster.OwnersOf("{t}")[roomy]);
@@ -65,7 +65,7 @@ public sealed class FullDiskTests
     [InlineData(0)]
     [InlineData(2)]
     public void A_list_can_be_drained_while_one_owner_is_down_and_the_others_are_full(int position) =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             var owners = cluster.OwnersOf("{t}");
             await cluster.AskAsync(0, "rpush {t} a b");
@@ -81,7 +81,7 @@ public sealed class FullDiskTests
     [InlineData(1)]
     [InlineData(2)]
     public void A_write_that_only_one_owner_had_room_for_does_not_keep_its_key_from_being_read_and_deleted(int position) =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             var roomy = cluster.OwnersOf("k")[position];
             await cluster.PutAsync(0, "k", "old");
@@ -110,7 +110,7 @@ public sealed class FullDiskTests
     [Theory]
     [MemberData(nameof(Seeds))]
     public void A_list_can_be_drained_in_whatever_way_the_disks_of_its_owners_have_filled(int seed) =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             var random = new Random(seed);
             var done = new List<string>();

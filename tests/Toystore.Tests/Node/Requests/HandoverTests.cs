@@ -1,6 +1,5 @@
 using System.Text;
 using Toystore.Node;
-using Toystore.Node.Requests;
 using Toystore.Simulation.Disks;
 using Toystore.Simulation.Worlds;
 using Toystore.Tests.Node.Collections;
@@ -19,22 +18,6 @@ public sealed class HandoverTests
             Assert.IsType<WriteOutcome.Done>(answer.Result)
         );
 
-    // Null is not a failure: the Redis endpoint retries such a write outside the batch.
-    [Fact]
-    public void No_write_of_a_batch_fails_and_those_that_the_node_refuses_are_left_undone() =>
-        Assert.Equal(
-            [null, nameof(WriteOutcome.Done)],
-            RunBatches(SyncMicroseconds).Select(static outcome => outcome?.GetType().Name).Distinct().Order()
-        );
-
-    // Only on slow disks would batches outlast a node that stopped without waiting for them. Some writes time out on such disks in any
-    // case.
-    [Fact]
-    public void No_batch_is_cut_off_where_the_disks_are_slow() =>
-        Assert.DoesNotContain(RunBatches(syncMicroseconds: 50_000), static outcome =>
-            outcome is WriteOutcome.Unknown { Detail: var detail } && detail.Contains("connection broke", StringComparison.Ordinal)
-        );
-
     [Fact]
     public void No_increment_of_a_string_fails_and_no_number_is_given_out_twice() =>
         AssertCounted(
@@ -51,10 +34,6 @@ public sealed class HandoverTests
     public void No_increment_of_a_field_fails_and_no_number_is_given_out_twice() =>
         AssertCounted(Run(static async (node, key) => Asking.Text(await node.Commands.RunAsync(Asking.WordsOf($"hincrby {key} field 1")))));
 
-    [Fact]
-    public void The_refusal_is_the_one_that_other_releases_recognize() =>
-        Assert.Equal(new WriteOutcome.NotDone(NotDoneReason.Overloaded, "An owner of the key is stopping."), Handover.Stopping);
-
     private static void AssertCounted(List<(string Key, string Result)> answers) =>
         Assert.All(answers.GroupBy(static answer => answer.Key, static answer => answer.Result), static numbers =>
             Assert.Equal(
@@ -63,23 +42,7 @@ public sealed class HandoverTests
             )
         );
 
-    private static IEnumerable<WriteOutcome?> RunBatches(int syncMicroseconds) =>
-        Run(
-                static async (node, key) =>
-                {
-                    var batch = node.BatchAfter(null);
-                    var count = Enumerable.Range(0, 8).Count(number => batch.TryWrite($"lww:{key}:{number}", new byte[1]));
-                    await batch.EndAsync();
-                    return Enumerable.Range(0, count).Select(write => batch.AttemptOf(write).Outcome).ToList();
-                },
-                syncMicroseconds
-            )
-            .SelectMany(static answer => answer.Result);
-
-    private static List<(string Key, T Result)> Run<T>(
-        Func<NodeEngine, string, ValueTask<T>> write,
-        int syncMicroseconds = SyncMicroseconds
-    )
+    private static List<(string Key, T Result)> Run<T>(Func<NodeEngine, string, ValueTask<T>> write)
     {
         var world = new World(
             1,
@@ -98,7 +61,7 @@ public sealed class HandoverTests
             await world.Loop.PassAsync(TimeSpan.FromSeconds(5));
             foreach (var node in world.Nodes)
             {
-                node.Conditions.Sync = Latency.Microseconds(syncMicroseconds);
+                node.Conditions.Sync = Latency.Microseconds(SyncMicroseconds);
             }
 
             var clients = Enumerable.Range(0, 40).Select(KeepWritingAsync).ToList();

@@ -10,7 +10,7 @@ public sealed class LaggardTests
     private static readonly Key K = "key";
 
     [Fact]
-    public void An_owner_with_undelivered_hints_is_read_last() => TestCluster.RunBothWays(new ClusterShape(5), async cluster =>
+    public void An_owner_with_undelivered_hints_is_read_last() => TestCluster.Run(new ClusterShape(5), async cluster =>
         {
             var reader = cluster.OwnersOf(K)[0];
             var away = cluster.OwnersOf(K)[2];
@@ -29,7 +29,7 @@ public sealed class LaggardTests
 
     [Fact]
     public void An_owner_that_reported_lost_data_is_avoided_for_a_while() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, K, "v", w: 3);
             await cluster.Nodes[2].Store.CorruptAsync(K);

@@ -12,7 +12,7 @@ public sealed class LastWriteTests
 {
     [Fact]
     public void The_last_of_several_blind_puts_is_the_value() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             for (var i = 0; i < 6; i++)
             {
@@ -23,7 +23,7 @@ public sealed class LastWriteTests
 
     [Fact]
     public void A_last_write_replaces_siblings() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "a");
             await cluster.PutAsync(1, "k", "b");
@@ -35,7 +35,7 @@ public sealed class LastWriteTests
 
     [Fact]
     public void A_delete_is_a_last_write_too() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "lww:k", "a");
             Assert.IsType<WriteOutcome.Done>(await cluster[1].DeleteAsync("lww:k"));
@@ -50,7 +50,7 @@ public sealed class LastWriteTests
     [InlineData(0, 1)]
     [InlineData(1, 0)]
     public void A_later_write_in_the_same_millisecond_through_another_node_wins(int first, int second) =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             cluster.Cut(0, 1);
             await cluster.PutAsync(first, "lww:k", "first");
@@ -66,7 +66,7 @@ public sealed class LastWriteTests
     [InlineData(0, 1)]
     [InlineData(1, 0)]
     public void A_later_delete_through_another_node_wins(int first, int second) =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             cluster.Cut(0, 1);
             await cluster.PutAsync(first, "lww:k", "first");
@@ -77,7 +77,7 @@ public sealed class LastWriteTests
 
     [Fact]
     public void A_node_whose_clock_is_behind_mints_above_what_another_owner_holds() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             cluster.Nodes[0].Clock.Ahead = TimeSpan.FromSeconds(5);
             cluster.Cut(0, 1);
@@ -90,7 +90,7 @@ public sealed class LastWriteTests
 
     [Fact]
     public void A_write_through_a_stand_in_wins_over_the_earlier_value_of_the_only_owner() =>
-        TestCluster.RunBothWays(new ClusterShape(2, 1, 1, 1), async cluster =>
+        TestCluster.Run(new ClusterShape(2, 1, 1, 1), async cluster =>
         {
             var key = await WriteAheadAsync(cluster);
             cluster.Link(0, 1).Rule = static request => request is PeerRequest.Store ? Passage.Deliver : Passage.Refuse;
@@ -100,7 +100,7 @@ public sealed class LastWriteTests
 
     [Fact]
     public void An_owner_that_a_slot_moves_to_asks_for_the_last_write_before_it_mints() =>
-        TestCluster.RunBothWays(new ClusterShape(2, 1, 1, 1), async cluster =>
+        TestCluster.Run(new ClusterShape(2, 1, 1, 1), async cluster =>
         {
             var key = await WriteAheadAsync(cluster);
             cluster.FollowAll(cluster.Leaving(1));
@@ -112,7 +112,7 @@ public sealed class LastWriteTests
 
     [Fact]
     public void A_write_is_unknown_if_its_slot_moves_while_an_earlier_one_has_a_higher_dot() =>
-        TestCluster.Run(new ClusterShape(Members: 4) { BatchesSingleWrites = false }, async cluster =>
+        TestCluster.Run(new ClusterShape(Members: 4), async cluster =>
         {
             var key = cluster.KeyWhere(static owners => owners.Contains(3), "lww:");
             var moving = cluster.Leaving(3);
@@ -131,7 +131,7 @@ public sealed class LastWriteTests
 
     [Fact]
     public void A_write_with_a_request_id_wins_over_an_earlier_one_from_a_faster_clock() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             cluster.Nodes[0].Clock.Ahead = TimeSpan.FromSeconds(5);
             cluster.Cut(0, 1);
@@ -148,7 +148,7 @@ public sealed class LastWriteTests
     // needs a new dot.
     [Fact]
     public void A_retry_gets_a_new_dot_if_another_write_has_overtaken_its_first_try() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             var options = new WriteOptions { RequestId = new Guid(1, 2, 3, new byte[8]) };
             cluster.Link(0, 1).Rule = cluster.Link(0, 2).Rule = static request =>
@@ -174,7 +174,7 @@ public sealed class LastWriteTests
     [InlineData(2)]
     [InlineData(1)] // quorums that do not overlap keep writes out of the one order
     public void A_slow_write_that_was_read_and_overwritten_does_not_come_back(int r) =>
-        TestCluster.RunBothWays(new ClusterShape(R: r), async cluster =>
+        TestCluster.Run(new ClusterShape(R: r), async cluster =>
         {
             await cluster.PutAsync(0, "lww:k", "0");
             SlowStores(cluster.Link(0, 1), there: 0, back: 400);
@@ -199,7 +199,7 @@ public sealed class LastWriteTests
     [InlineData(false)]
     [InlineData(true)]
     public void A_last_write_that_was_stored_and_could_not_be_minted_anew_is_not_reported_as_not_done(bool alsoHere) =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             cluster.Nodes[0].Clock.Ahead = TimeSpan.FromSeconds(5);
             cluster.Cut(0, 1);

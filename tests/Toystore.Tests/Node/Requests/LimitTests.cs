@@ -7,7 +7,7 @@ public sealed class LimitTests
 {
     [Fact]
     public void Requests_are_refused_as_overloaded_only_while_the_limit_is_reached() =>
-        TestCluster.RunBothWays(new ClusterShape { Set = options => options.RequestsMax = 2 }, async cluster =>
+        TestCluster.Run(new ClusterShape { Set = options => options.RequestsMax = 2 }, async cluster =>
         {
             cluster.Isolate(0, Passage.LoseRequest);
             var first = cluster[0].PutAsync("k", TestCluster.Value("v")).AsTask();
@@ -23,7 +23,7 @@ public sealed class LimitTests
 
     [Fact]
     public void The_value_limit_is_exact() =>
-        TestCluster.RunBothWays(new ClusterShape { Set = options => options.ValueBytesMax = 100 }, async cluster =>
+        TestCluster.Run(new ClusterShape { Set = options => options.ValueBytesMax = 100 }, async cluster =>
         {
             Assert.IsType<WriteOutcome.Done>(await cluster[0].PutAsync("k", new Value(new byte[100])));
             Assert.Equal(
@@ -40,7 +40,7 @@ public sealed class LimitTests
 
     [Fact]
     public void Siblings_are_capped_in_number_at_puts_and_a_write_with_the_context_frees_the_key() =>
-        TestCluster.RunBothWays(
+        TestCluster.Run(
             new ClusterShape
             {
                 Set = options =>
@@ -69,7 +69,7 @@ public sealed class LimitTests
 
     [Fact]
     public void Siblings_beyond_the_cap_that_meet_in_a_merge_all_stay() =>
-        TestCluster.RunBothWays(
+        TestCluster.Run(
             new ClusterShape
             {
                 Set = options =>
@@ -94,7 +94,7 @@ public sealed class LimitTests
 
     [Fact]
     public void Siblings_are_capped_in_bytes_but_a_single_value_is_not() =>
-        TestCluster.RunBothWays(new ClusterShape { Set = options => options.ValueBytesMax = 10 }, async cluster =>
+        TestCluster.Run(new ClusterShape { Set = options => options.ValueBytesMax = 10 }, async cluster =>
         {
             for (var i = 0; i < 4; i++)
             {
@@ -109,7 +109,7 @@ public sealed class LimitTests
 
     [Fact]
     public void An_empty_key_and_an_overlong_content_type_are_refused() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             Assert.IsType<ReadOutcome.Invalid>(await cluster[0].GetAsync(default));
             Assert.IsType<WriteOutcome.Invalid>(await cluster[0].PutAsync(default, TestCluster.Value("v")));
@@ -123,7 +123,7 @@ public sealed class LimitTests
 
     [Fact]
     public void The_longest_key_works() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             var key = Key.From(new byte[Key.BytesMax]);
             await cluster.PutAsync(0, key, "v");

@@ -1,11 +1,7 @@
-using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Core.Voting;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
 using Toystore.Simulation.Worlds;
 using Toystore.Tests.Node.Collections;
-using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Requests;
@@ -23,7 +19,7 @@ public sealed class LocalKeyTests
     private static CancellationToken Cancel => CancellationToken.None;
 
     [Fact]
-    public void Every_node_sees_the_writes_of_its_region_without_waiting_for_another() => TestCluster.RunBothWays(Shape, async cluster =>
+    public void Every_node_sees_the_writes_of_its_region_without_waiting_for_another() => TestCluster.Run(Shape, async cluster =>
         {
             await WithinRegionAsync(cluster, async () =>
             {
@@ -67,43 +63,6 @@ public sealed class LocalKeyTests
                 Assert.Equal("1", await cluster.CallAsync(owner, $"get {Local}"));
                 Assert.Equal("CLUSTERDOWN", await cluster.CallAsync(owner, $"set {Local} 2"));
             });
-        });
-
-    [Fact]
-    public void Owners_that_are_unsure_of_a_slot_serve_its_local_keys_in_batches() => TestCluster.Run(Shape, async cluster =>
-        {
-            Key key = "local/{a}";
-            Assert.Equal("1", await cluster.CallAsync(0, "incr {a}"));
-            foreach (var node in cluster.NodesIn("east"))
-            {
-                cluster.Nodes[node].Engine.Holds.HoldSlots([Slot.Of(key)]);
-            }
-
-            await cluster.PassAsync(300);
-            var batch = cluster.Nodes[0].Engine.BatchAfter(null);
-            Assert.True(batch.TryWrite(key, "1"u8.ToArray()));
-            await batch.EndAsync();
-            Assert.IsType<WriteOutcome.Done>(batch.AttemptOf(0).Outcome);
-            await cluster.PassAsync(1);
-            batch.Clear();
-            Assert.Equal(BatchRead.Found, batch.TryRead(key, new byte[1000], out _));
-            await batch.EndAsync();
-            Assert.True(batch.IsConfirmed(0));
-            Assert.Equal("OK", await cluster.CallAsync(1, $"set {key} 2"));
-            Assert.Equal("2", await cluster.CallAsync(2, $"get {key}"));
-            Assert.All(cluster.NodesIn("east"), node => Assert.Equal(HoldState.Unsure, cluster.StateAt(node, key)));
-        });
-
-    [Theory]
-    [InlineData(Local, "global")]
-    [InlineData("global", Local)]
-    public void A_batch_takes_either_local_or_global_keys(string first, string second) => TestCluster.Run(Shape, async cluster =>
-        {
-            var batch = cluster.Nodes[3].Engine.BatchAfter(null);
-            Assert.True(batch.TryWrite(first, "1"u8.ToArray()));
-            Assert.False(batch.TryWrite(second, "1"u8.ToArray()));
-            await batch.EndAsync();
-            Assert.IsType<WriteOutcome.Done>(batch.AttemptOf(0).Outcome);
         });
 
     [Fact]

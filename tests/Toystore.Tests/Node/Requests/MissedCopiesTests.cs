@@ -13,6 +13,8 @@ public sealed class MissedCopiesTests
 {
     private const int Prompt = 1000;
 
+    private static readonly WriteOptions ByQuorum = new() { W = 2 };
+
     [Fact]
     public void Many_writes_of_a_key_cost_one_hint_which_has_the_last_value() =>
         RunAfterPromptOnes(async cluster =>
@@ -86,12 +88,10 @@ public sealed class MissedCopiesTests
     {
         foreach (var numbers in Enumerable.Range(0, count).Chunk(200))
         {
-            var batch = cluster.Nodes[0].Engine.BatchAfter(null);
-            Assert.All(numbers, number =>
-                Assert.True(batch.TryWrite(keyOf(number), Encoding.ASCII.GetBytes($"value {number}".PadLeft(bytes))))
+            var writes = numbers.Select(number =>
+                cluster[0].PutAsync(keyOf(number), TestCluster.Value($"value {number}".PadLeft(bytes)), ByQuorum).AsTask()
             );
-            await batch.EndAsync();
-            Assert.All(numbers, (_, write) => Assert.IsType<WriteOutcome.Done>(batch.AttemptOf(write).Outcome));
+            Assert.All(await Task.WhenAll(writes), static outcome => Assert.IsType<WriteOutcome.Done>(outcome));
         }
 
         await cluster.PassAsync(10);

@@ -44,7 +44,7 @@ public sealed class MovingSlotTests
         );
 
     [Fact]
-    public void Owners_in_both_sets_count_in_both() => TestCluster.RunBothWays(new ClusterShape(Members: 4), async cluster =>
+    public void Owners_in_both_sets_count_in_both() => TestCluster.Run(new ClusterShape(Members: 4), async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners.Contains(3));
             var stay = cluster.OwnersOf(key).Where(owner => owner != 3).ToArray();
@@ -189,7 +189,7 @@ public sealed class MovingSlotTests
         );
 
     [Fact]
-    public void Only_one_of_two_conditional_writes_under_different_topologies_wins() => TestCluster.RunBothWays(Five, async cluster =>
+    public void Only_one_of_two_conditional_writes_under_different_topologies_wins() => TestCluster.Run(Five, async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == 3 && owners.Contains(4));
             var begun = Begun(cluster);
@@ -230,7 +230,7 @@ public sealed class MovingSlotTests
     [InlineData(1, false, true)] // and that one has decided already
     [InlineData(2, true, false)]
     public void An_update_survives_a_topology_change_and_happens_once(int documents, bool isSame, bool hasDecided) =>
-        TestCluster.RunBothWays(Five, async cluster =>
+        TestCluster.Run(Five, async cluster =>
         {
             var (outcome, sum) = await AddAcrossChangeAsync(cluster, documents, isSame, hasDecided);
             Assert.IsType<WriteOutcome.Done>(outcome);
@@ -275,7 +275,7 @@ public sealed class MovingSlotTests
 
     [Fact]
     public void Read_repair_runs_during_a_move_even_if_the_quorums_do_not_overlap() =>
-        TestCluster.RunBothWays(Five with { R = 2, W = 1 }, async cluster =>
+        TestCluster.Run(Five with { R = 2, W = 1 }, async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners.Contains(3) && owners.Contains(4));
             var stays = cluster.OwnersOf(key).Single(owner => owner < 3);
@@ -342,7 +342,7 @@ public sealed class MovingSlotTests
         );
 
     [Fact]
-    public void A_removed_member_gets_no_requests_and_no_hints() => TestCluster.RunBothWays(new ClusterShape(Members: 5), async cluster =>
+    public void A_removed_member_gets_no_requests_and_no_hints() => TestCluster.Run(new ClusterShape(Members: 5), async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners.Contains(4));
             var left = cluster.OwnersOf(key).Where(owner => owner != 4).ToArray();
@@ -360,7 +360,7 @@ public sealed class MovingSlotTests
         });
 
     [Fact]
-    public void Requests_from_a_removed_member_are_refused() => TestCluster.RunBothWays(new ClusterShape(Members: 5), async cluster =>
+    public void Requests_from_a_removed_member_are_refused() => TestCluster.Run(new ClusterShape(Members: 5), async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners.Contains(4));
             cluster.Follow(cluster.Nodes[0].Engine.Snapshot.Topology.After(new TopologyChange.Remove(cluster.Nodes[4].Id)), [0, 1, 2, 3]);
@@ -431,7 +431,7 @@ public sealed class MovingSlotTests
         );
     }
 
-    private static void Run(Func<TestCluster, Key, int, Task> scenario) => TestCluster.RunBothWays(Five, cluster =>
+    private static void Run(Func<TestCluster, Key, int, Task> scenario) => TestCluster.Run(Five, cluster =>
         {
             var key = cluster.KeyWhere(owners => owners.Contains(3) && owners.Contains(4));
             return scenario(cluster, key, cluster.OwnersOf(key).Single(owner => owner < 3));

@@ -10,7 +10,7 @@ public sealed class OlderDiskTests
 {
     [Fact]
     public void A_rolled_back_node_answers_nobody_until_it_has_read_the_newest_topology() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "key", "a", w: 3);
             var mustRead = true;

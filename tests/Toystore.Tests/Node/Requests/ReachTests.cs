@@ -42,17 +42,15 @@ public sealed class ReachTests
         Assert.Equal(meanings, string.Join(' ', Enum.GetValues<Up>().Where(meaning => Peers[peer].Is(meaning))));
 
     [Theory]
-    [InlineData("uu", "batches, shares, expects a majority")]
-    [InlineData("us", "batches, shares, expects a majority")]
-    [InlineData("ur", "batches, shares, expects a majority")]
-    [InlineData("ux", "batches, shares, expects a majority")]
-    [InlineData("un", "shares, expects a majority")]
-    [InlineData("nr", "shares, expects a majority")]
+    [InlineData("uu", "")]
+    [InlineData("ur", "")]
+    [InlineData("ux", "")]
+    [InlineData("nr", "")]
     [InlineData("ss", "")]
     [InlineData("sr", "")]
     [InlineData("sx", "")]
-    [InlineData("rr", "refuses writes, refuses reads, refuses votes, falls back, lets jobs fall back, reads stale")]
-    [InlineData("rx", "refuses writes, refuses reads, refuses votes, falls back, lets jobs fall back, reads stale")]
+    [InlineData("rr", "refuses writes, falls back, reads stale")]
+    [InlineData("rx", "refuses writes, falls back, reads stale")]
     public void The_other_owners_decide_what_an_owner_does_with_a_request(string others, string expected) =>
         TestCluster.Run(cluster =>
         {
@@ -62,14 +60,8 @@ public sealed class ReachTests
             var now = parts.Cluster.Now;
             (string Name, bool IsSo)[] decisions =
             [
-                ("batches", new Reach.OfBatch(parts.Peers).CanReplicate(now, slot)),
-                ("shares", parts.Reach.LeaderWithMajority(now, slot) is not null),
-                ("expects a majority", parts.Reach.ReachesMajority(now, slot)),
                 ("refuses writes", parts.Reach.TooFew(now, slot, OwnersNeeded.Of(now, slot), sloppy: true) is not null),
-                ("refuses reads", !parts.Reach.CanReadStrictly(now, slot)),
-                ("refuses votes", !parts.Reach.CanVote(now, slot)),
                 ("falls back", parts.Reach.LacksMajority(now, slot)),
-                ("lets jobs fall back", !parts.Reach.MayHaveMajority(now, slot, unable: [])),
                 ("reads stale", parts.Reach.MayFallBack(Key, new ReadOutcome.Unavailable(2, 1, "late") { IsTransient = true })),
             ];
             Assert.Equal(expected, string.Join(", ", decisions.Where(each => each.IsSo).Select(each => each.Name)));

@@ -11,7 +11,7 @@ public sealed class ReadWriteTests
     private static readonly ClusterShape Five = new(Members: 5);
 
     [Fact]
-    public void A_write_through_any_node_is_readable_through_any_other() => TestCluster.RunBothWays(Five, async cluster =>
+    public void A_write_through_any_node_is_readable_through_any_other() => TestCluster.Run(Five, async cluster =>
         {
             for (var writer = 0; writer < 5; writer++)
             {
@@ -25,7 +25,7 @@ public sealed class ReadWriteTests
         });
 
     [Fact]
-    public void A_delete_through_any_node_is_visible_through_every_other() => TestCluster.RunBothWays(Five, async cluster =>
+    public void A_delete_through_any_node_is_visible_through_every_other() => TestCluster.Run(Five, async cluster =>
         {
             for (var node = 0; node < 5; node++)
             {
@@ -40,7 +40,7 @@ public sealed class ReadWriteTests
         });
 
     [Fact]
-    public void A_node_that_owns_the_key_coordinates_itself_and_any_other_forwards_once() => TestCluster.RunBothWays(Five, async cluster =>
+    public void A_node_that_owns_the_key_coordinates_itself_and_any_other_forwards_once() => TestCluster.Run(Five, async cluster =>
         {
             var key = cluster.KeyWhere(owners => !owners.Contains(0) && owners.Contains(1));
             await cluster.PutAsync(0, key, "v");
@@ -51,7 +51,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void A_key_that_was_never_written_has_a_context_that_replaces_nothing() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             var context = Assert.IsType<ReadOutcome.NotFound>(await cluster[0].GetAsync("nothing")).Context;
             await cluster.PutAsync(1, "nothing", "a");
@@ -61,7 +61,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void Deleting_a_key_that_never_existed_succeeds_and_leaves_no_record() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             Assert.IsType<WriteOutcome.Done>(await cluster[0].DeleteAsync("nothing"));
             Assert.All(cluster.Nodes, node =>
@@ -71,7 +71,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void Blind_puts_become_siblings() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "a");
             await cluster.PutAsync(1, "k", "b");
@@ -81,7 +81,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void Two_writes_with_the_same_context_through_two_nodes_are_siblings() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             var context = await cluster.PutAsync(0, "k", "old");
             await cluster.PutAsync(1, "k", "left", context);
@@ -91,7 +91,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void Two_writes_with_the_same_context_through_the_same_node_are_siblings() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             var context = await cluster.PutAsync(0, "k", "old");
             await cluster.PutAsync(1, "k", "left", context);
@@ -101,7 +101,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void A_put_with_the_context_of_a_read_replaces_all_that_it_showed_and_nothing_else() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "a");
             await cluster.PutAsync(1, "k", "b");
@@ -113,7 +113,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void A_delete_with_a_context_leaves_what_the_context_had_not_seen() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             var seen = await cluster.PutAsync(0, "k", "a");
             await cluster.PutAsync(1, "k", "b");
@@ -123,7 +123,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void A_writer_that_reuses_its_own_context_replaces_its_own_write() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             var context = await cluster.PutAsync(0, "k", "a");
             context = await cluster.PutAsync(1, "k", "b", context);
@@ -133,7 +133,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void The_context_of_a_blind_put_does_not_cover_an_earlier_write_of_the_same_coordinator() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "a");
             var second = await cluster.PutAsync(0, "k", "b");
@@ -143,7 +143,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void A_deleted_key_stays_deleted_when_an_owner_that_missed_the_delete_comes_back() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v");
             cluster.Isolate(2);
@@ -157,7 +157,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void The_context_of_another_key_or_garbage_is_refused_with_a_reason() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             var other = await cluster.PutAsync(0, "other", "v");
             Assert.Contains(
@@ -177,7 +177,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void A_context_from_the_future_is_refused_and_does_not_drag_the_clock_along() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             var now = HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow()));
             Assert.Contains(
@@ -198,7 +198,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void A_value_keeps_its_content_type_and_its_expiry() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             var at = cluster.Time.GetUtcNow().AddSeconds(5);
             await cluster[0].PutAsync("k", TestCluster.Value("v") with { ContentType = "text/plain", ExpiresAt = at });
@@ -208,7 +208,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void A_value_is_gone_from_the_moment_of_its_expiry_on_and_its_siblings_are_not() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster[0].PutAsync("k", TestCluster.Value("brief") with { ExpiresAt = cluster.Time.GetUtcNow().AddSeconds(5) });
             await cluster.PutAsync(1, "k", "lasting");
@@ -220,7 +220,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void Expiry_is_judged_by_the_coordinators_clock_alone() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             cluster.Nodes[1].Clock.Ahead = TimeSpan.FromSeconds(6);
             await cluster[0].PutAsync("k", TestCluster.Value("v") with { ExpiresAt = cluster.Time.GetUtcNow().AddSeconds(5) });
@@ -230,7 +230,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void An_empty_value_differs_from_a_missing_one() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "");
             Assert.Single(Assert.IsType<ReadOutcome.Found>(await cluster[1].GetAsync("k")).Values);
@@ -238,7 +238,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void Requests_succeed_with_one_owner_down() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "a");
             cluster.Crash(2);
@@ -256,7 +256,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void An_owner_that_was_down_is_brought_up_to_date_by_reads() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "a");
             cluster.Crash(2);
@@ -271,7 +271,7 @@ public sealed class ReadWriteTests
     [InlineData(1)]
     [InlineData(2)]
     public void A_cluster_of_one_or_two_members_reads_and_writes(int members) =>
-        TestCluster.RunBothWays(new ClusterShape(members), async cluster =>
+        TestCluster.Run(new ClusterShape(members), async cluster =>
         {
             for (var node = 0; node < members; node++)
             {
@@ -284,7 +284,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void One_of_two_members_can_answer_alone_only_with_a_smaller_quorum() =>
-        TestCluster.RunBothWays(new ClusterShape(2), async cluster =>
+        TestCluster.Run(new ClusterShape(2), async cluster =>
         {
             await cluster.PutAsync(0, "k", "a");
             cluster.Crash(1);

@@ -215,7 +215,7 @@ public sealed class SloppyTests
 
     [Fact]
     public void Without_a_stand_in_the_coordinator_keeps_a_hint_that_does_not_count_towards_W() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             cluster.Crash(2);
             Assert.IsType<WriteOutcome.NotDone>(await cluster[0].PutAsync("k", TestCluster.Value("v"), new WriteOptions { W = 3 }));
@@ -399,7 +399,7 @@ public sealed class SloppyTests
             }
         );
 
-    private static void Run(Func<TestCluster, Places, Task> scenario) => TestCluster.RunBothWays(Six, async cluster =>
+    private static void Run(Func<TestCluster, Places, Task> scenario) => TestCluster.Run(Six, async cluster =>
         {
             Key key = "key";
             var ring = cluster.Nodes[0].Engine.Snapshot.Ring;

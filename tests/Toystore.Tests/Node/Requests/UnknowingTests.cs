@@ -14,7 +14,7 @@ public sealed class UnknowingTests
     [InlineData(1)]
     [InlineData(2)]
     public void A_corrupt_record_never_hides_a_value_and_is_repaired_by_a_read(int reader) =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
             await cluster.Nodes[0].Store.CorruptAsync("k");
@@ -29,7 +29,7 @@ public sealed class UnknowingTests
 
     [Fact]
     public void An_unreadable_record_is_left_alone_and_the_other_owners_answer() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
             cluster.Nodes[0].Store.MakeUnreadable("k");
@@ -42,7 +42,7 @@ public sealed class UnknowingTests
     // If each owner overwrote a record that it briefly could not read, no owner would be left with the first value.
     [Fact]
     public void Read_errors_at_one_owner_after_another_lose_no_value() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "kept", w: 3);
             for (var node = 0; node < 3; node++)
@@ -56,7 +56,7 @@ public sealed class UnknowingTests
         });
 
     [Fact]
-    public void A_write_is_not_done_if_no_owner_can_read_the_record() => TestCluster.RunBothWays(new ClusterShape(1), async cluster =>
+    public void A_write_is_not_done_if_no_owner_can_read_the_record() => TestCluster.Run(new ClusterShape(1), async cluster =>
         {
             await cluster.PutAsync(0, "k", "v");
             cluster.Nodes[0].Store.MakeUnreadable("k");
@@ -70,7 +70,7 @@ public sealed class UnknowingTests
 
     [Fact]
     public void An_owner_with_a_lost_record_does_not_count_towards_R() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
             await cluster.Nodes[0].Store.CorruptAsync("k");
@@ -80,7 +80,7 @@ public sealed class UnknowingTests
 
     [Fact]
     public void A_read_of_all_owners_repairs_a_lost_record_and_then_counts_its_owner() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
             await cluster.Nodes[0].Store.CorruptAsync("k");
@@ -89,7 +89,7 @@ public sealed class UnknowingTests
         });
 
     [Fact]
-    public void With_two_members_one_copy_is_enough_to_repair_a_record() => TestCluster.RunBothWays(new ClusterShape(2), async cluster =>
+    public void With_two_members_one_copy_is_enough_to_repair_a_record() => TestCluster.Run(new ClusterShape(2), async cluster =>
         {
             await cluster.PutAsync(0, "k", "v");
             await cluster.Nodes[0].Store.CorruptAsync("k");
@@ -100,7 +100,7 @@ public sealed class UnknowingTests
     // N - W + 1 = 2 others must have been heard: one alone may have missed what W owners acknowledged.
     [Fact]
     public void A_record_repaired_from_too_few_owners_keeps_the_data_but_stays_incomplete() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             cluster.Crash(2);
             await cluster.PutAsync(0, "k", "v");
@@ -117,7 +117,7 @@ public sealed class UnknowingTests
     // Otherwise two damaged owners would each wait forever for the other's repair.
     [Fact]
     public void Two_corrupt_copies_are_repaired_once_all_owners_answer() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
             await cluster.Nodes[0].Store.CorruptAsync("k");
@@ -133,7 +133,7 @@ public sealed class UnknowingTests
 
     [Fact]
     public void A_repair_waits_for_an_owner_whose_record_is_temporarily_unreadable() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(1, "k", "v", w: 3);
             await cluster
@@ -156,7 +156,7 @@ public sealed class UnknowingTests
 
     [Fact]
     public void A_write_over_a_corrupt_record_leaves_it_incomplete() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
             await cluster.Nodes[0].Store.CorruptAsync("k");
@@ -168,7 +168,7 @@ public sealed class UnknowingTests
     // The owner stores a write after the others were asked, and loses it before their answer is here.
     [Fact]
     public void A_record_that_is_lost_again_is_not_completed_by_an_earlier_read() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
             await cluster.Nodes[0].Store.CorruptAsync("k");
@@ -199,7 +199,7 @@ public sealed class UnknowingTests
     // other owners.
     [Fact]
     public void A_blind_put_over_a_corrupt_record_erases_nothing_elsewhere() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "acknowledged", w: 3);
             await cluster.Nodes[0].Store.CorruptAsync("k");
@@ -209,7 +209,7 @@ public sealed class UnknowingTests
 
     [Fact]
     public void A_blind_put_erases_nothing_after_another_owner_wrote_over_the_corrupt_record() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "acknowledged", w: 3);
             await cluster.Nodes[0].Store.CorruptAsync("k");

@@ -46,7 +46,7 @@ public sealed class WriteOutcomeTests
     [Theory]
     [MemberData(nameof(Mixtures), DisableDiscoveryEnumeration = true)]
     public void Every_combination_of_owner_replies_gives_a_truthful_outcome(Fate here, Fate one, Fate other, int w) =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             Fate[] fates = [here, one, other];
             for (var node = 0; node < 3; node++)
@@ -95,7 +95,7 @@ public sealed class WriteOutcomeTests
 
     [Fact]
     public void A_write_is_not_done_before_W_owners_have_it_on_disk() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             foreach (var node in cluster.Nodes)
             {
@@ -114,7 +114,7 @@ public sealed class WriteOutcomeTests
 
     [Fact]
     public void With_a_full_disk_at_the_node_asked_another_owner_coordinates() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             Fill(cluster, 0);
             Assert.IsType<WriteOutcome.Done>(await cluster[0].PutAsync("k", TestCluster.Value("v")));
@@ -124,7 +124,7 @@ public sealed class WriteOutcomeTests
 
     [Fact]
     public void With_a_disk_that_turns_out_to_be_full_another_owner_coordinates_and_the_actor_stays() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "other", "v");
             cluster.Nodes[0].Store.Rule = _ => StoreWrite.Full;
@@ -135,7 +135,7 @@ public sealed class WriteOutcomeTests
 
     [Fact]
     public void A_write_is_refused_with_the_reason_when_all_disks_are_full() =>
-        TestCluster.RunBothWays(new ClusterShape(5), async cluster =>
+        TestCluster.Run(new ClusterShape(5), async cluster =>
         {
             for (var node = 0; node < 5; node++)
             {
@@ -153,7 +153,7 @@ public sealed class WriteOutcomeTests
 
     [Fact]
     public void A_full_disk_serves_reads_and_takes_writes_again_when_there_is_room() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v");
             for (var node = 0; node < 3; node++)
@@ -174,7 +174,7 @@ public sealed class WriteOutcomeTests
         });
 
     [Fact]
-    public void A_refusal_names_a_read_only_disk_as_its_reason() => TestCluster.RunBothWays(new ClusterShape(1), async cluster =>
+    public void A_refusal_names_a_read_only_disk_as_its_reason() => TestCluster.Run(new ClusterShape(1), async cluster =>
         {
             cluster.Nodes[0].Store.Writable = StoreWrite.ReadOnly;
             cluster.Nodes[0].Store.Rule = _ => StoreWrite.ReadOnly;
@@ -207,7 +207,7 @@ public sealed class WriteOutcomeTests
 
     [Fact]
     public void A_forwarded_write_whose_coordinator_refuses_is_taken_by_another() =>
-        TestCluster.RunBothWays(new ClusterShape(5), async cluster =>
+        TestCluster.Run(new ClusterShape(5), async cluster =>
         {
             var key = cluster.KeyWhere(owners => !owners.Contains(0));
             var owners = cluster.OwnersOf(key);
@@ -222,7 +222,7 @@ public sealed class WriteOutcomeTests
     [InlineData(Passage.BreakBefore)]
     [InlineData(Passage.BreakAfter)]
     public void A_forwarded_write_whose_coordinator_does_not_answer_is_unknown_and_not_sent_elsewhere(Passage passage) =>
-        TestCluster.RunBothWays(new ClusterShape(5), async cluster =>
+        TestCluster.Run(new ClusterShape(5), async cluster =>
         {
             var key = cluster.KeyWhere(owners => !owners.Contains(0));
             foreach (var owner in cluster.OwnersOf(key))
@@ -236,7 +236,7 @@ public sealed class WriteOutcomeTests
 
     [Fact]
     public void With_all_owners_refusing_connections_a_forwarded_write_is_not_done() =>
-        TestCluster.RunBothWays(new ClusterShape(5), async cluster =>
+        TestCluster.Run(new ClusterShape(5), async cluster =>
         {
             var key = cluster.KeyWhere(owners => !owners.Contains(0));
             foreach (var owner in cluster.OwnersOf(key))
@@ -257,7 +257,7 @@ public sealed class WriteOutcomeTests
 
     [Fact]
     public void A_node_that_hears_from_no_other_refuses_a_write_before_it_is_stored() =>
-        TestCluster.RunBothWays(new ClusterShape(5), async cluster =>
+        TestCluster.Run(new ClusterShape(5), async cluster =>
         {
             cluster.Isolate(0, Passage.LoseRequest);
             for (var other = 1; other < 5; other++)
@@ -276,7 +276,7 @@ public sealed class WriteOutcomeTests
 
     [Fact]
     public void The_answer_names_the_durability_that_was_asked_for_and_every_owner_gives_it() =>
-        TestCluster.RunBothWays(async cluster =>
+        TestCluster.Run(async cluster =>
         {
             var done = Assert.IsType<WriteOutcome.Done>(
                 await cluster[0].PutAsync("k", TestCluster.Value("v"), new WriteOptions { Durability = WriteDurability.Os, W = 3 })

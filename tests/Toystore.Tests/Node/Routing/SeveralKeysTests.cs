@@ -1,14 +1,11 @@
-using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Node.Jobs;
-using Toystore.Node.Peers.Messages;
 using Toystore.Node.Routing;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Routing;
 
-/// <summary>A command of several keys is one job (docs/protocols/fallback.md, rule 2). Node 0 is the hub.</summary>
+/// <summary>A command of several keys is one operation.</summary>
 public sealed class SeveralKeysTests
 {
     private static readonly (string Request, string Reply)[] Story =
@@ -37,26 +34,18 @@ public sealed class SeveralKeysTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Commands_across_slots_reply_alike_under_both_orders_and_stay_whole_under_all(bool ordersAll) =>
+    public void Commands_across_slots_reply_alike_under_both_orders(bool ordersAll) =>
         TestCluster.Run(ShapeOf(ordersAll), async cluster =>
         {
             foreach (var (request, reply) in Story)
             {
-                cluster.Fabric.Sent.Clear();
                 Assert.Equal((request, reply), (request, await cluster.CallAsync(1, request)));
-                var jobs = cluster
-                    .Fabric.Sent.Select(static sent => (sent.Request as PeerRequest.ToLeader)?.Request ?? sent.Request)
-                    .OfType<PeerRequest.RunJobs>()
-                    .SelectMany(static sent => JobCodec.DecodeJobs(sent.Jobs)!.Jobs);
-                if (ordersAll && new Job([Asking.WordsOf(request)]) is { OnlySlot: null } whole)
-                {
-                    Assert.Equal([whole.Bytes], jobs.Select(static job => job.Bytes).Distinct());
-                }
             }
         });
 
     [Theory]
     [InlineData(false, "{a}b")]
+    [InlineData(false, "b")]
     [InlineData(true, "b")]
     public void Concurrent_MSETs_are_never_seen_mixed(bool ordersAll, string second) => TestCluster.Run(ShapeOf(ordersAll), async cluster =>
         {
@@ -81,22 +70,28 @@ public sealed class SeveralKeysTests
         });
 
     [Theory]
-    [InlineData("mget a b", "[nil 1]")]
-    [InlineData("exists a b", "1")]
-    public void A_read_of_several_keys_shows_no_write_in_part_that_comes_between_them(string request, string reply) =>
+    [InlineData("mget a b", @"^\[(nil 1|1 nil)\]$")]
+    [InlineData("exists a b", "^1$")]
+    public void A_read_of_several_keys_shows_no_write_in_part_that_comes_between_them(string request, string replies) =>
         TestCluster.Run(ShapeOf(ordersAll: true), async cluster =>
         {
             await cluster.CallAsync(0, "set a 1");
-            var session = cluster.SessionAt(1, new SlowKey(cluster[1], "b", cluster.PassAsync(3000)));
-            var reading = session.CallAsync(request);
-            await cluster.PassAsync(100);
-            Assert.Equal("OK", await cluster.CallAsync(0, "rename a b"));
-            Assert.Equal(reply, await reading);
+            cluster.Link(1, 0).Delay = cluster.Link(2, 0).Delay = static () => TimeSpan.FromMilliseconds(1);
+            var renaming = RenameAsync();
+            while (!renaming.IsCompleted)
+            {
+                Assert.Matches(replies, await cluster.CallAsync(1, request));
+            }
 
-            await cluster.PassAsync(1000);
-            cluster.Fabric.Sent.Clear();
-            Assert.Equal(reply, await session.CallAsync(request));
-            Assert.DoesNotContain(cluster.Fabric.Sent, static sent => sent.Request is PeerRequest.ToLeader or PeerRequest.RunJobs);
+            await renaming;
+
+            async Task RenameAsync()
+            {
+                for (var round = 0; round < 20; round++)
+                {
+                    Assert.Equal("OK", await cluster.CallAsync(2, round % 2 == 0 ? "rename a b" : "rename b a"));
+                }
+            }
         });
 
     [Fact]
@@ -120,35 +115,6 @@ public sealed class SeveralKeysTests
             Assert.Equal($"{keys.Count}", await cluster.CallAsync(1, $"del {string.Join(' ', keys)} {{t}}0"));
         });
 
-    [Fact]
-    public void A_request_whose_keys_do_not_fit_into_a_round_runs_in_parts() =>
-        TestCluster.Run(ShapeOf(ordersAll: true) with { Seams = static seams => seams with { OpenBytesMax = 4000 } }, async cluster =>
-        {
-            var keys = Enumerable.Range(0, 300).Select(static index => $"{{{index % 2}}}{index}").ToList();
-            var all = string.Join(' ', keys);
-            Assert.Equal("OK", await cluster.CallAsync(1, $"mset {string.Join(' ', keys.Select(static key => $"{key} {key}"))}"));
-            Assert.Equal("OOM", await cluster.ExecAsync(1, $"del {all}"));
-            Assert.Equal($"[{all}]", await cluster.AskAsync(1, $"mget {all}"));
-            Assert.Equal("300", await cluster.CallAsync(1, $"del {all}"));
-        });
-
     private static ClusterShape ShapeOf(bool ordersAll) =>
         new() { Settings = new ClusterSettings(ordersAll ? CommandOrder.All : CommandOrder.Slot, WithoutMajority.Merge) };
-
-    private sealed class SlowKey(IToystore store, Key slow, Task delay) : DelegatingToystore(store)
-    {
-        public override async ValueTask<ReadOutcome> GetAsync(
-            Key key,
-            ReadOptions? options = null,
-            CancellationToken cancellationToken = default
-        )
-        {
-            if (key == slow)
-            {
-                await delay;
-            }
-
-            return await base.GetAsync(key, options, cancellationToken);
-        }
-    }
 }

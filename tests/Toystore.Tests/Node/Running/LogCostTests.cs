@@ -46,12 +46,14 @@ public sealed class LogCostTests
             await cluster.AskAsync(1, "sadd set member");
             await cluster.PassAsync(LogWorld.Settling);
             await cluster.AskAsync(1, "set logged 22");
-            var batch = cluster.Nodes[1].Engine.BatchAfter(null);
+            var gets = cluster.Nodes[1].Engine.OpenGets()!;
             string[] keys = ["stored", "logged", "absent", "large", "set"];
-            Assert.All(keys, key => Assert.Equal(BatchRead.Awaited, batch.TryRead(key, [], out _)));
-            Assert.Equal((MessagesOfTurn, 0), await CostAsync(cluster, () => batch.EndAsync().AsTask()));
-            Assert.Equal([true, true, true, false, false], Enumerable.Range(0, keys.Length).Select(batch.IsConfirmed));
-            Assert.Equal([1, 2, null], Enumerable.Range(0, 3).Select(read => batch.TryValueOf(read, out var value) ? value?.Length : -1));
+            Array.ForEach(keys, key => gets.Add(key));
+            Assert.Equal((MessagesOfTurn, 0), await CostAsync(cluster, gets.RunAsync));
+            Assert.Equal(
+                [1, 2, null, -1, -1],
+                Enumerable.Range(0, keys.Length).Select(place => gets.TryValueOf(place, out var value) ? value?.Length : -1)
+            );
         });
 
     // With the simulated network and disks of all three nodes. The limits are 10% above the highest measurement.

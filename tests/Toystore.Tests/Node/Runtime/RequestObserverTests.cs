@@ -122,17 +122,12 @@ public sealed class RequestObserverTests : IDisposable
         });
 
     [Fact]
-    public void A_single_write_leaves_its_batch_only_if_it_is_sampled() => TestCluster.Run(Shape, async cluster =>
+    public void A_sampled_write_has_a_span_for_its_store() => TestCluster.Run(Shape, async cluster =>
         {
             using var recorder = new Recorder();
             await cluster.PutAsync(0, "sampled", "v");
             var put = Assert.Single(recorder.Ended, static span => span.OperationName == "put");
             Assert.Contains(recorder.Ended, span => span.OperationName == "store.write" && span.ParentSpanId == put.SpanId);
-
-            Activity.Current = null;
-            var batch = cluster.Nodes[0].Engine.BatchAfter(null);
-            Assert.True(batch.TryWrite("lww:other", "v"u8.ToArray()));
-            await batch.EndAsync();
         });
 
     [Fact]

@@ -146,7 +146,7 @@ public sealed class PlainRaceTests
     }
 
     // The key's value is 1.
-    private static void Run(ClusterShape shape, Func<TestCluster, Key, Task> scenario) => TestCluster.RunBothWays(shape, async cluster =>
+    private static void Run(ClusterShape shape, Func<TestCluster, Key, Task> scenario) => TestCluster.Run(shape, async cluster =>
         {
             var key = cluster.KeyOf(0, 1, 2);
             await cluster.CallAsync(0, $"incr {key}");

@@ -76,13 +76,7 @@ public sealed class ScaleOutTests(ITestOutputHelper output)
         var engine = cluster.Nodes[node].Engine;
         if (load == Load.Set)
         {
-            var batch = engine.BatchAfter(null);
-            var keys = Enumerable.Range(0, Wave).Select(_ => $"lww:{random.Next(Keys)}").Distinct().ToList();
-            var batched = keys.FindAll(key => batch.TryWrite(key, "value"u8.ToArray()));
-            await batch.EndAsync();
-
-            // As in the Redis endpoint, a write that its batch could not make goes by itself.
-            var rest = keys.Except(batched.Where((_, index) => batch.AttemptOf(index).Outcome is WriteOutcome.Done));
+            var rest = Enumerable.Range(0, Wave).Select(_ => $"lww:{random.Next(Keys)}").Distinct();
             Assert.All(await Task.WhenAll(rest.Select(key => cluster.AskAsync(node, $"set {key} value"))), static ok =>
                 Assert.Equal("OK", ok)
             );

@@ -11,11 +11,10 @@ namespace Toystore.Tests.Node.Worlds;
 internal static class Distant
 {
     /// <summary>Runs a scenario once the nodes have met, without anti-entropy until the cluster is healed.</summary>
-    public static void Run(RegionPlan plan, Func<TestCluster, Task> scenario, bool batches = true, long hintBytesMax = 1L << 30) =>
+    public static void Run(RegionPlan plan, Func<TestCluster, Task> scenario, long hintBytesMax = 1L << 30) =>
         TestCluster.Run(
             ClusterShape.Of(plan) with
             {
-                BatchesSingleWrites = batches,
                 Set = options => options.HintBytesMax = hintBytesMax,
             },
             async cluster =>

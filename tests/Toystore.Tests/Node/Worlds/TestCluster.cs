@@ -37,9 +37,6 @@ internal sealed record ClusterShape(int Members = 3, int N = 3, int R = 2, int W
     /// <summary>Where the first node publishes what it measures.</summary>
     public Meter? Meter { get; init; }
 
-    /// <inheritdoc cref="NodeSeams.BatchesSingleWrites"/>
-    public bool BatchesSingleWrites { get; init; } = true;
-
     /// <summary>Changes the seams of each node.</summary>
     public Func<NodeSeams, NodeSeams> Seams { get; init; } = static seams => seams;
 
@@ -182,16 +179,6 @@ internal sealed class TestCluster
 
     /// <summary>Runs a scenario with three nodes, N = 3, R = W = 2.</summary>
     public static void Run(Func<TestCluster, Task> scenario) => Run(new ClusterShape(), scenario);
-
-    /// <summary>Runs a scenario twice: with single writes in batches, and with all of them taking the fallback.</summary>
-    public static void RunBothWays(ClusterShape shape, Func<TestCluster, Task> scenario, int seed = 1)
-    {
-        Run(shape, scenario, seed);
-        Run(shape with { BatchesSingleWrites = false }, scenario, seed);
-    }
-
-    /// <summary>Runs a scenario in both ways with three nodes, N = 3, R = W = 2.</summary>
-    public static void RunBothWays(Func<TestCluster, Task> scenario) => RunBothWays(new ClusterShape(), scenario);
 
     public Link Link(int from, int to) => Fabric[Nodes[from].Id, Nodes[to].Id];
 
@@ -369,7 +356,6 @@ internal sealed class TestCluster
                     Loss = it.Loss,
                     FormerStores = it.FormerStores,
                     Meter = node == 0 ? _shape.Meter : null,
-                    BatchesSingleWrites = _shape.BatchesSingleWrites,
                 }
             )
         );
