@@ -11,7 +11,8 @@ internal static class NodeCommands
     public const string Version = "toy.version";
 
     /// <summary>
-    /// The command <c>toy.await key version</c>: as <see cref="Version"/>, but the reply waits a moment for another version.
+    /// The command <c>toy.await key version poller ticket</c>: as <see cref="Version"/>, but the reply waits a moment for another version.
+    /// Meanwhile it holds a place in the line of the pops that wait for the key.
     /// </summary>
     public const string Await = "toy.await";
 
@@ -89,7 +90,7 @@ internal static class NodeCommands
                         {
                             IsAtomic = static _ => true,
                         },
-                        Reads(Await, 3, VersionOf),
+                        Reads(Await, 5, VersionOf),
                         OfSlot(Snapshot, 6),
                         OfSlot(Leader, 1),
                         OfSlot(Receipt, 1),

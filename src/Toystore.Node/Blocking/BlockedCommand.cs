@@ -1,4 +1,5 @@
 using Toystore.Commands;
+using Toystore.Node.Jobs;
 using Toystore.Node.Runtime;
 using Toystore.Tasks;
 
@@ -8,22 +9,33 @@ namespace Toystore.Node.Blocking;
 /// A client's blocking command, which is run again and again until it has a reply. The queues of all its keys may ask for runs, from any
 /// thread; only one run is in progress at a time, so that the command never pops twice.
 /// </summary>
-/// <param name="run">Runs the command once. A null reply means that it has found nothing.</param>
+/// <param name="ticket">See <see cref="PlaceInLine.Ticket"/>.</param>
+/// <param name="run">Runs the command once, with its place if it has waited. A null reply means that it has found nothing.</param>
 /// <param name="hasSilentLeader">Returns true if the leader of any of its keys is silent.</param>
 /// <param name="abandoned">Completes if the client has left, or has to be answered now.</param>
 /// <param name="time">The node's clock.</param>
-internal sealed class BlockedCommand(Func<ValueTask<Reply>> run, Func<bool> hasSilentLeader, Task abandoned, TimeProvider time)
+internal sealed class BlockedCommand(
+    long ticket,
+    Func<PlaceInLine?, ValueTask<Reply>> run,
+    Func<bool> hasSilentLeader,
+    Task abandoned,
+    TimeProvider time
+)
 {
     private static readonly TimeSpan DelayMax = TimeSpan.FromDays(1); // a client may wait for longer than any timer does
 
     private readonly TaskCompletionSource<Reply> _reply = new();
-    private readonly Lock _lock = new(); // guards _nextRun, _isRunning and _mustRun
-    private TaskCompletionSource<bool>? _nextRun;
+    private readonly Lock _lock = new(); // guards _nextRun, _poller, _isRunning and _mustRun
+    private TaskCompletionSource<RunResult>? _nextRun;
+    private long? _poller;
     private bool _isRunning;
     private bool _mustRun;
     private volatile bool _isWaiting;
     private volatile bool _isEnding;
     private long _foundNothingAt = long.MinValue;
+
+    /// <inheritdoc cref="PlaceInLine.Ticket"/>
+    public long Ticket => ticket;
 
     /// <summary>A task that completes when the command has a reply.</summary>
     public Task Answered => _reply.Task;
@@ -41,17 +53,18 @@ internal sealed class BlockedCommand(Func<ValueTask<Reply>> run, Func<bool> hasS
     public long FoundNothingAt => Volatile.Read(ref _foundNothingAt);
 
     /// <summary>
-    /// Runs the command unless it <see cref="IsOver"/>, and returns true if it has found nothing. The run begins after this call; callers
-    /// that arrive during a run share the next one.
+    /// Runs the command unless it <see cref="IsOver"/>. The run begins after this call, and callers that come during a run share the next.
     /// </summary>
+    /// <param name="poller">The poll in whose line a waiting pop runs; null if it need not wait for its turn.</param>
     /// <param name="evenIfAbandoned">True for the run on arrival: a client may send a command and close its sending side at once.</param>
-    public Task<bool> RunAsync(bool evenIfAbandoned = false)
+    public Task<RunResult> RunAsync(long? poller = null, bool evenIfAbandoned = false)
     {
-        Task<bool> result;
+        Task<RunResult> result;
         bool wasRunning;
         lock (_lock)
         {
-            result = (_nextRun ??= new TaskCompletionSource<bool>()).Task;
+            result = (_nextRun ??= new TaskCompletionSource<RunResult>()).Task;
+            _poller = poller;
             _mustRun |= evenIfAbandoned;
             wasRunning = _isRunning;
             _isRunning = true;
@@ -102,18 +115,19 @@ internal sealed class BlockedCommand(Func<ValueTask<Reply>> run, Func<bool> hasS
 
     private async Unawaited RunWhileAskedAsync()
     {
-        while (TakeNextRun() is ({ } asked, var mustRun))
+        while (TakeNextRun() is ({ } asked, var poller, var mustRun))
         {
             var skips = mustRun ? Answered.IsCompleted : IsOver;
-            asked.SetResult(!skips && await FindsNothingAsync());
+            var place = IsWaiting && poller is { } id ? new PlaceInLine(id, ticket) : null;
+            asked.SetResult(skips ? RunResult.Over : await RunOnceAsync(place));
         }
     }
 
-    private (TaskCompletionSource<bool>? Asked, bool MustRun) TakeNextRun()
+    private (TaskCompletionSource<RunResult>? Asked, long? Poller, bool MustRun) TakeNextRun()
     {
         lock (_lock)
         {
-            var next = (_nextRun, _mustRun);
+            var next = (_nextRun, _poller, _mustRun);
             _isRunning = _nextRun is not null;
             _nextRun = null;
             _mustRun = false;
@@ -121,15 +135,20 @@ internal sealed class BlockedCommand(Func<ValueTask<Reply>> run, Func<bool> hasS
         }
     }
 
-    private async ValueTask<bool> FindsNothingAsync()
+    private async ValueTask<RunResult> RunOnceAsync(PlaceInLine? place)
     {
         try
         {
-            var reply = await run();
+            var reply = await run(place);
+            if (reply == KeyWaiters.NotItsTurn)
+            {
+                return RunResult.NotItsTurn;
+            }
+
             if (reply is Reply.Null or Reply.NullArray)
             {
                 Volatile.Write(ref _foundNothingAt, time.GetTimestamp());
-                return !abandoned.IsCompleted; // a run that was dropped says nothing about the key
+                return abandoned.IsCompleted ? RunResult.Over : RunResult.FoundNothing; // a dropped run says nothing about the key
             }
 
             _reply.TrySetResult(reply);
@@ -139,6 +158,19 @@ internal sealed class BlockedCommand(Func<ValueTask<Reply>> run, Func<bool> hasS
             _reply.TrySetException(problem); // it costs this client, and not the queue
         }
 
-        return false;
+        return RunResult.Over;
     }
+}
+
+/// <summary>The results of a run of a <see cref="BlockedCommand"/>.</summary>
+internal enum RunResult
+{
+    /// <summary>The command has a reply, or waits no more.</summary>
+    Over,
+
+    /// <summary>Its keys have nothing for it.</summary>
+    FoundNothing,
+
+    /// <summary>A key has elements, but an earlier pop waits for it.</summary>
+    NotItsTurn,
 }

@@ -9,16 +9,19 @@ namespace Toystore.Node.Blocking;
 /// Commands that take elements are served from the front until one finds nothing, which shows that the others would find nothing either. A
 /// command that has left, has failed, or has taken from another key shows nothing, so the next one runs and no wake-up is lost. They run in
 /// groups of 1, 1, 2, 4 and so on: one element costs two runs, and a thousand elements cost a dozen round trips. Commands that only read
-/// all run at each change.
+/// all run at each change. If it is not a pop's turn, the queue tries again at the next change, or after a pause.
 /// </remarks>
 /// <param name="takes">True if the commands take the elements that they find.</param>
+/// <param name="poller">The poll that holds their place in the key's line; null unless they are pops.</param>
 /// <param name="hasSilentLeader">Returns true if the leader of the key is silent, and not yet known to be down.</param>
 /// <param name="time">The node's clock.</param>
-internal sealed class WaitQueue(bool takes, Func<bool> hasSilentLeader, TimeProvider time)
+internal sealed class WaitQueue(bool takes, long? poller, Func<bool> hasSilentLeader, TimeProvider time)
 {
     private const int GroupMax = 256;
     private static readonly TimeSpan BetweenChecks = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30); // a silent member is declared dead long before
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(50);
     private static readonly Task<bool> NotKnownEmpty = Task.FromResult(false);
 
     private readonly Lock _lock = new(); // guards all fields below
@@ -28,6 +31,19 @@ internal sealed class WaitQueue(bool takes, Func<bool> hasSilentLeader, TimeProv
     private bool _isDue; // the key may have changed since the last group began
     private bool _isServing;
     private ITimer? _alarm; // null unless time alone will give a command its reply
+    private TimeSpan _pause = FirstPause;
+
+    /// <summary>The ticket of the first command.</summary>
+    public long FirstTicket
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _commands.First!.Value.Ticket;
+            }
+        }
+    }
 
     /// <summary>Adds a command at the end, and returns its place.</summary>
     public LinkedListNode<BlockedCommand> Add(BlockedCommand command)
@@ -44,6 +60,7 @@ internal sealed class WaitQueue(bool takes, Func<bool> hasSilentLeader, TimeProv
         lock (_lock)
         {
             _commands.Remove(place);
+            _pause = FirstPause;
             if (_commands.Count == 0)
             {
                 _alarm?.Dispose();
@@ -129,7 +146,7 @@ internal sealed class WaitQueue(bool takes, Func<bool> hasSilentLeader, TimeProv
 
     private async Unawaited CheckAsync(BlockedCommand first)
     {
-        if (await first.RunAsync())
+        if (await first.RunAsync(poller) == RunResult.FoundNothing)
         {
             NoteFoundNothing();
         }
@@ -144,11 +161,17 @@ internal sealed class WaitQueue(bool takes, Func<bool> hasSilentLeader, TimeProv
         var arrivals = new List<TaskCompletionSource<bool>>();
         for (var served = 0; NextGroup(served, arrivals) is { } group; )
         {
-            if ((await Task.WhenAll(group.ConvertAll(static command => command.RunAsync()))).Contains(true))
+            var results = await Task.WhenAll(group.ConvertAll(command => command.RunAsync(poller)));
+            if (results.Contains(RunResult.NotItsTurn))
+            {
+                WakeAfter(NextPause());
+                EndArrivals(arrivals, foundNothing: false); // they may overtake, so that a busy key does not wait for turns
+                served = 0;
+            }
+            else if (results.Contains(RunResult.FoundNothing))
             {
                 NoteFoundNothing();
-                arrivals.ForEach(static arrival => arrival.SetResult(true));
-                arrivals.Clear();
+                EndArrivals(arrivals, foundNothing: true);
                 served = 0;
             }
             else
@@ -157,7 +180,23 @@ internal sealed class WaitQueue(bool takes, Func<bool> hasSilentLeader, TimeProv
             }
         }
 
-        arrivals.ForEach(static arrival => arrival.SetResult(false));
+        EndArrivals(arrivals, foundNothing: false);
+    }
+
+    private static void EndArrivals(List<TaskCompletionSource<bool>> arrivals, bool foundNothing)
+    {
+        arrivals.ForEach(arrival => arrival.SetResult(foundNothing));
+        arrivals.Clear();
+    }
+
+    private TimeSpan NextPause()
+    {
+        lock (_lock)
+        {
+            var pause = _pause;
+            _pause = 2 * pause < PauseMax ? 2 * pause : PauseMax;
+            return pause;
+        }
     }
 
     // Returns null if serving ends. `served` counts the commands that have run since one found nothing.
@@ -195,6 +234,7 @@ internal sealed class WaitQueue(bool takes, Func<bool> hasSilentLeader, TimeProv
         lock (_lock)
         {
             _foundNothingAt = time.GetTimestamp();
+            _pause = FirstPause;
         }
     }
 

@@ -26,6 +26,7 @@ internal sealed class Pipeline(
     CurrentCluster cluster,
     NodeLimits limits,
     NodeCounters counters,
+    RecentWaits? waits,
     TimeProvider time
 ) : IJobRouter
 {
@@ -39,6 +40,7 @@ internal sealed class Pipeline(
     private static readonly TimeSpan LastChance = TimeSpan.FromMilliseconds(60); // a search for the leader takes almost so long
     private static readonly TimeSpan AskedTimeMax = TimeSpan.FromSeconds(1); // other clients wait for the batch
     private static readonly Reply NoLeader = Errors.Of(Refusals.NoLeader);
+    private static readonly Reply Abandoned = Errors.Of(ErrorCause.Busy, "The client has left; nothing was done.");
     private static readonly Reply NoMajority = Errors.Of(
         ErrorCause.Unavailable,
         "A majority of the voting nodes cannot be reached; nothing was done. Try again when more nodes are up."
@@ -241,6 +243,7 @@ internal sealed class Pipeline(
                 unwoken = operation.Receiver;
             }
 
+            NoteIfSlow(operation);
             operation.Receiver.End(operation.Number, final, problem: null);
         }
 
@@ -263,6 +266,21 @@ internal sealed class Pipeline(
         kind == BatchKind.Shared ? Array.ConvertAll<Job, Reply>(jobs, static _ => Reply.SendAlone.Instance)
         : await merged.TryDeliverAsync(jobs) ? await sender.RunAsync(jobs, kind, deadline)
         : null;
+
+    private void NoteIfSlow(Operation operation)
+    {
+        if (waits is null || !waits.IsLong(operation.WaitsSince, out var seconds))
+        {
+            return;
+        }
+
+        var job = operation.Job;
+        var spent = job.Times is { } times
+            ? new TimeSpent(seconds, times.Load.TotalSeconds, times.Run.TotalSeconds, times.Disk.TotalSeconds).Within(seconds)
+            : new TimeSpent(Leader: seconds);
+        var isBlocking = !job.IsTransaction && Job.CommandOf(job.Commands[0]).Waits(job.Commands[0]);
+        waits.Note(job.Keys.IsEmpty ? default : job.Keys[0], operation.WaitsSince, spent, isBlocking);
+    }
 
     // The node's timeout may be too short for a batch's round trips. Requests with longer ones of their own then get more time.
     private Deadline DeadlineOf(Job[] jobs, TimeSpan usual)
@@ -292,6 +310,7 @@ internal sealed class Pipeline(
         var reply =
             operation.Job.Bytes > JobCodec.BytesMax ? JobQueue.TooLarge
             : operation.Job.IsAbandoned?.Invoke() == true ? Reply.NullArray.Instance
+            : operation.Job is { Client.HasLeft: true, IsWrite: false } ? Abandoned
             : operation.Job.Deadline is { } deadline && deadline.Remaining(time) <= (operation.Line!.HasFailed ? LastChance : TimeSpan.Zero)
                 ? NoLeader
             : null;

@@ -60,6 +60,7 @@ internal sealed class Sender(LeaderFinder finder, BatchService service, NodeRand
                 var answer = await TryAsync(route, named, jobs, kind, isFirst: tries == 0, deadline);
                 if (answer is BatchAnswer.Ran ran && Footprint.Extract(jobs, ran.Replies) is { } replies && replies.Length == jobs.Length)
                 {
+                    ran.Times?.AddTo(jobs);
                     return replies;
                 }
 

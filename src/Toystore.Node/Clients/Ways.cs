@@ -168,6 +168,7 @@ internal sealed class Ways(
         {
             Reply.Error { Cause: ErrorCause.Unknown } => new WriteOutcome.Unknown(copies, 0, "No leader has confirmed it in time."),
             Reply.Error { Cause: ErrorCause.DiskFull } error => new WriteOutcome.NotDone(NotDoneReason.DiskFull, error.Detail),
+            Reply.Error { Cause: ErrorCause.ReadOnly } error => new WriteOutcome.NotDone(NotDoneReason.ReadOnly, error.Detail),
             Reply.Error { Cause: ErrorCause.Unavailable } error => new WriteOutcome.NotDone(NotDoneReason.Unavailable, error.Detail),
             Reply.Error error => Refusals.Transient(error.Detail),
             _ => new WriteOutcome.Unknown(copies, 0, "The leader's answer cannot be read."),

@@ -245,7 +245,6 @@ internal sealed class JobParts
             parts.Cluster,
             parts.Counters,
             parts.Random,
-            parts.Replica,
             parts.Window,
             parts.Observer,
             parts.Serving,
@@ -254,10 +253,7 @@ internal sealed class JobParts
             parts.Time,
             requests.Router,
             Log?.Pipeline ?? (IJobRouter)slotLeaders
-        )
-        {
-            Reader = parts.Reader,
-        };
+        );
         VoteUpkeep = new VoteUpkeep(
             parts.Cluster,
             Voting.Holds,

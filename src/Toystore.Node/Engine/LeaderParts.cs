@@ -31,7 +31,7 @@ internal sealed record LeaderParts(
     public required LeadClaims Claims { get; init; }
 
     /// <summary>The long polls of blocked clients.</summary>
-    public KeyWaiters Waiters { get; } = new();
+    public KeyWaiters Waiters => field ??= new(Coordination.Time);
 
     /// <summary>The snapshots that backups read.</summary>
     public required SlotSnapshots Snapshots { get; init; }

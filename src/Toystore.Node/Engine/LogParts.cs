@@ -25,7 +25,7 @@ internal sealed class LogParts
     private readonly Func<Introductions> _introductions;
     private readonly LeaderRank _rank;
     private readonly OwnerCalls _owners;
-    private readonly KeyWaiters _waiters = new();
+    private readonly KeyWaiters _waiters;
     private readonly LeaderParts _leader;
     private readonly CollectionReloads _reloads;
 
@@ -48,6 +48,7 @@ internal sealed class LogParts
         _introductions = introductions;
         _leader = leader;
         _reloads = reloads;
+        _waiters = new KeyWaiters(seams.Time);
         _rank = new LeaderRank(basis.Cluster, seams.Store, copies.Known, parts.Reach, basis.Clock);
         var store = new LogStore(seams.Store, seams.Time);
         Log = new ReplicatedLog(
@@ -80,6 +81,7 @@ internal sealed class LogParts
             basis.Cluster,
             basis.Limits,
             basis.Counters,
+            parts.Waits,
             seams.Time
         );
         Calls = new LogCalls(Pipeline, copies.Positions!, basis.Cluster, seams.Time);
@@ -190,12 +192,23 @@ internal sealed class LogParts
         var announcer = new Announcer(_waiters, _leader.Streams, _leader.Publisher, entries, cluster);
         var workspace = new Workspace(NewKeyspace(), keys, loader, planner, announcer, _leader.NoteCacheUse);
         var execution = new Execution(cluster, _basis.Counters, _leader.Refused);
-        var longRuns = new LongRuns(Log, NewKeyspace(), workspace, execution, planner, seams.RunAside);
+        var longRuns = new LongRuns(Log, NewKeyspace(), workspace, execution, planner, seams.RunAside, time);
         var writes = new ConditionalWrites(keys, planner, announcer, _requests.WriteCoordinator, _requests.CounterWrites, cluster, limits);
         var runner = new Runner(
             Log,
             workspace,
-            new CommandRunner(Log, workspace, execution, longRuns, behind, _leader.JobQueriesServices, seams.OpenBytesMax, random, time),
+            new CommandRunner(
+                Log,
+                workspace,
+                execution,
+                longRuns,
+                behind,
+                _waiters,
+                _leader.JobQueriesServices,
+                seams.OpenBytesMax,
+                random,
+                time
+            ),
             new RecordRunner(
                 _basis.Self,
                 workspace,

@@ -54,6 +54,12 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// <summary>For a blocking pop, the test whether its client has left. It is then not sent, and replies with a null.</summary>
     public Func<bool>? IsAbandoned { get; init; }
 
+    /// <summary>The place of a pop that has waited, and so lets earlier ones go first; null for any other operation.</summary>
+    public PlaceInLine? Place { get; init; }
+
+    /// <summary>The times that leaders have reported for it; null while all were short. Not sent.</summary>
+    public OperationTimes? Times { get; set; }
+
     /// <summary>The time after which the job must not begin, if its caller has its own; otherwise null. Not sent.</summary>
     public Deadline? Deadline { get; init; }
 

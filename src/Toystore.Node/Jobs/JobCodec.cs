@@ -237,6 +237,13 @@ internal static class JobCodec
         }
 
         to.Bool(job.IsStrict);
+        to.Bool(job.Place is not null);
+        if (job.Place is { } place)
+        {
+            to.U64((ulong)place.Poller);
+            to.U64((ulong)place.Ticket);
+        }
+
         to.Count(job.Commands.Count);
         for (var index = 0; index < job.Commands.Count; index++)
         {
@@ -285,6 +292,7 @@ internal static class JobCodec
         var user = (flags & OfUser) != 0 ? from.Ascii() : null;
         var isTransaction = (flags & OfTransaction) != 0;
         var isStrict = from.Bool();
+        var place = from.Bool() ? new PlaceInLine((long)from.U64(), (long)from.U64()) : null;
         var commands = new WordList[from.Count(bytesEach: 2)];
         from.Require(isTransaction || commands.Length == 1);
         for (var index = 0; index < commands.Length && !from.HasFailed; index++)
@@ -318,6 +326,7 @@ internal static class JobCodec
         {
             IsTransaction = isTransaction,
             IsStrict = isStrict,
+            Place = place,
             Order = (JobOrder)(flags >> OrderShift),
             User = user,
             Watched = watched,

@@ -25,6 +25,9 @@ internal sealed class LogStore(IStore store, TimeProvider time)
     private readonly Queue<(long Number, long End)> _segments = [];
     private long _lastNumber;
 
+    /// <inheritdoc cref="IStore.Writable"/>
+    public StoreWrite Writable => store.Writable;
+
     private static ReadOnlySpan<byte> Prefix => "log/"u8;
 
     /// <summary>True if a record of <see cref="StoreArea.Votes"/> belongs to the log.</summary>

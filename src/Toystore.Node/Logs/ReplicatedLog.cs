@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Toystore.Core;
@@ -12,6 +13,7 @@ using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Node.Sockets;
+using Toystore.Storage;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Logs;
@@ -46,6 +48,7 @@ internal sealed class ReplicatedLog(
     private volatile LogVoter? _voter; // null until the disk has been read
     private volatile LogLeader? _leader;
     private volatile ITenure? _tenure;
+    private ImmutableDictionary<NodeId, StoreWrite> _disks = ImmutableDictionary<NodeId, StoreWrite>.Empty; // as other voters report them
     private KeepAlive _keepAlive = null!; // made by the loop
     private Topology? _topology;
     private Deadline? _alarmAt;
@@ -89,6 +92,10 @@ internal sealed class ReplicatedLog(
             _ => Readiness.Ready,
         };
 
+    /// <summary>True if so many voters report a disk that takes no entries that nothing can be committed.</summary>
+    public bool LacksDisks =>
+        (OwnDisk != StoreWrite.Done || !_disks.IsEmpty) && rank.LacksQuorum(ReadinessByDisk) && !rank.LacksQuorum();
+
     /// <summary>An awaitable that goes on in the loop, up to the next <c>await</c>.</summary>
     public LoopTurn Turn => new(this);
 
@@ -103,6 +110,9 @@ internal sealed class ReplicatedLog(
         get => Volatile.Read(ref field);
         set => Volatile.Write(ref field, value);
     }
+
+    // A full disk takes entries until its reserve is used up.
+    private StoreWrite OwnDisk => IsDiskRefusing && store.Writable == StoreWrite.Full ? StoreWrite.Failed : store.Writable;
 
     private Instant Now => new((time.GetElapsedTime(0, time.GetTimestamp()) - _paused).Ticks);
 
@@ -126,6 +136,12 @@ internal sealed class ReplicatedLog(
     /// <summary>Has the loop look at the topology, and call <see cref="ITenure.Work"/>.</summary>
     public void Wake() => Wakeup.Set();
 
+    /// <summary>Returns the state of this node's disk, or the one that a voter has last reported. That of any other node is Done.</summary>
+    public StoreWrite DiskOf(NodeId node) =>
+        node == cluster.Now.Self ? OwnDisk
+        : _disks.TryGetValue(node, out var disk) && cluster.Now.Electorate!.Voters.Members.Contains(node) ? disk
+        : StoreWrite.Done;
+
     /// <summary>Takes a message from another voter. An empty one only asks whether this node could be a voter.</summary>
     public PeerReply Receive(NodeId from, ReadOnlyMemory<byte> bytes)
     {
@@ -147,7 +163,8 @@ internal sealed class ReplicatedLog(
             Post(() => voter.Receive(from, message, Now));
         }
 
-        return PeerReply.Here.Instance;
+        var disk = OwnDisk;
+        return disk == StoreWrite.Done ? PeerReply.Here.Instance : new PeerReply.OfLog((byte[])[(byte)disk]);
     }
 
     /// <summary>Ends the wait for a voter that a call has not reached, if it refuses connections.</summary>
@@ -387,7 +404,20 @@ internal sealed class ReplicatedLog(
         {
             NoteUnreached(to);
         }
+        else if (reply is PeerReply.OfLog({ Span: [var disk] }))
+        {
+            NoteDisk(to, (StoreWrite)disk);
+        }
+        else if (reply is PeerReply.Here && !request.IsOneWay)
+        {
+            ImmutableInterlocked.TryRemove(ref _disks, to, out _);
+        }
     }
+
+    private void NoteDisk(NodeId voter, StoreWrite disk) => ImmutableInterlocked.Update(ref _disks, disks => disks.SetItem(voter, disk));
+
+    private Readiness ReadinessByDisk(NodeId voter) =>
+        DiskOf(voter) is StoreWrite.ReadOnly or StoreWrite.Failed ? Readiness.Unable : Readiness.Ready;
 
     private async Unawaited WriteAsync(LogVoter voter, LogWrite write)
     {

@@ -1,6 +1,7 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Jobs;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Rounds;
@@ -17,7 +18,7 @@ internal sealed partial class Leader
     // nothing, so an element is never popped for a client that has left.
     private async ValueTask<JobResult> AwaitAsync(Slot slot, Key key, Words words, Request request)
     {
-        var waiter = waiters.Enter(key);
+        var waiter = waiters.Enter(key, new PlaceInLine(words.Integer(3), 0));
         try
         {
             var result = await EnqueueAsync(slot, request);
@@ -40,7 +41,7 @@ internal sealed partial class Leader
         }
         finally
         {
-            waiters.Leave(key, waiter);
+            waiters.Leave(waiter);
         }
     }
 }

@@ -1,7 +1,6 @@
 using Toystore.Commands;
 using Toystore.Node.Blocking;
 using Toystore.Node.Jobs;
-using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Routing;
@@ -11,10 +10,7 @@ internal sealed partial class CommandRouter
 {
     private static readonly TimeSpan HalfCloseWithin = TimeSpan.FromMilliseconds(250); // a client that closes later has given up
 
-    private readonly BlockedClients _blocked = new(jobs.RunBesideAsync, jobs.HasSilentLeader, retryPause: limits.Timeout / 10, time);
-
-    /// <summary>The reader of records, which tells when a key was last written.</summary>
-    public required QuorumReader Reader { get; init; }
+    private readonly BlockedClients _blocked = new(jobs.RunBesideAsync, jobs.HasSilentLeader, limits.Timeout / 10, random, time);
 
     /// <summary>
     /// Runs a command that may wait (<see cref="StoreCommand.WaitsFor"/>) until it has a reply or its time is up. <paramref name="ended"/>
@@ -53,17 +49,17 @@ internal sealed partial class CommandRouter
         footprint?.IsKnown = true; // it may never be sent, and then uses no key
         var endedAt = findClosed is null ? null : TimeOfEndAsync();
         var runs = 0; // only the first run counts as a client's request in metrics and spans
-        return timeout is null ? await RunOnceAsync() : await _blocked.WaitAsync(job, RunOnceAsync, probe, deadline, ended);
+        return timeout is null ? await RunOnceAsync(place: null) : await _blocked.WaitAsync(job, RunOnceAsync, probe, deadline, ended);
 
         bool HasLeft() => ended.IsCompleted || findClosed?.Invoke() is not null;
 
-        async ValueTask<Reply> RunOnceAsync()
+        async ValueTask<Reply> RunOnceAsync(PlaceInLine? place)
         {
             var isFirst = runs++ == 0;
             var observed = isFirst ? Begin(job, name: null) : default;
             try
             {
-                return observed.End(await (probe is null ? SendAsync(job) : TakeAsync(probe, isFirst)));
+                return observed.End(await (probe is null ? SendAsync(job) : TakeAsync(probe, place, isFirst)));
             }
             catch (Exception mistake)
             {
@@ -72,14 +68,14 @@ internal sealed partial class CommandRouter
             }
         }
 
-        async ValueTask<Reply> TakeAsync(ElementProbe elements, bool isFirst)
+        async ValueTask<Reply> TakeAsync(ElementProbe elements, PlaceInLine? place, bool isFirst)
         {
-            if (!elements.HasElementsHere && !Leaving.IsClosed && await elements.FindsNothingAsync())
+            if (!Leaving.IsClosed && await elements.FindsNothingAsync())
             {
                 return Reply.NullArray.Instance;
             }
 
-            var reply = HasLeft() ? Reply.NullArray.Instance : await SendAsync(job with { IsAbandoned = HasLeft });
+            var reply = HasLeft() ? Reply.NullArray.Instance : await SendAsync(job with { IsAbandoned = HasLeft, Place = place });
             if (reply is not (Reply.Null or Reply.NullArray) || !HasLeft())
             {
                 return reply;
@@ -99,7 +95,7 @@ internal sealed partial class CommandRouter
 
             var closedAt = time.GetUtcNow() - client.SilentFor;
             return !await elements.FindsNothingAsync()
-                && (client.FollowsOwnWrite || await elements.AreUnchangedSinceAsync(closedAt < arrivedAt ? closedAt : arrivedAt, Reader));
+                && (client.FollowsOwnWrite || await elements.AreUnchangedSinceAsync(closedAt < arrivedAt ? closedAt : arrivedAt));
         }
 
         async Task<DateTimeOffset> TimeOfEndAsync()
@@ -113,7 +109,7 @@ internal sealed partial class CommandRouter
             footprint?.Clear();
             noteRunning?.Invoke(true);
             var reply = await RunAsync(sent, isRequest: false);
-            if (reply is Reply.Null or Reply.NullArray)
+            if (reply is Reply.Null or Reply.NullArray || reply == KeyWaiters.NotItsTurn)
             {
                 noteRunning?.Invoke(false);
             }
@@ -122,12 +118,13 @@ internal sealed partial class CommandRouter
         }
     }
 
-    private ElementProbe ProbeOf(Job job) => new(job, read => RunAsync(read, isRequest: false), current, replica, limits, time);
+    private ElementProbe ProbeOf(Job job) => new(job, read => RunAsync(read, isRequest: false), current);
 
     // A blocking command for several slots takes a step for each key, and some of these keys may be empty.
     private async Task<bool> TrySkipEmptyAsync(Job step)
     {
-        if (!step.IsWrite || ProbeOf(step) is not { HasElementsHere: false } probe || !await probe.FindsNothingAsync())
+        var probe = ProbeOf(step);
+        if (!step.IsWrite || !await probe.FindsNothingAsync())
         {
             return false;
         }

@@ -46,6 +46,15 @@ internal sealed class Batch(Job[] jobs, bool isAlone, BatchReceipt receipt)
     /// <summary>True once its sender has given it up, and sent the next.</summary>
     public bool IsSuperseded { get; set; }
 
+    /// <summary>True unless all its operations have run while the log <see cref="EntryWriter.IsStuck"/>, and added nothing to it.</summary>
+    public bool NeedsCommit { get; set; }
+
+    /// <summary>The times that it has spent here.</summary>
+    public LeaderTimes Times { get; } = new();
+
+    /// <summary>The timestamp since which it has waited for a load; null if it waits for none.</summary>
+    public long? LoadsSince { get; set; }
+
     /// <summary>An upper bound for the length of the replies so far, in bytes.</summary>
     public long ReplyBytes { get; private set; }
 
@@ -142,6 +151,7 @@ internal sealed class Batch(Job[] jobs, bool isAlone, BatchReceipt receipt)
             SetReply(from.Number(limit: jobs.Length), reply);
         }
 
+        NeedsCommit = true;
         Invariant.Require(from.IsWhole, "every try of a batch has the same operations");
     }
 
@@ -149,7 +159,8 @@ internal sealed class Batch(Job[] jobs, bool isAlone, BatchReceipt receipt)
     public void Add(Completion<BatchAnswer> waiting) => _tries.Add(waiting);
 
     /// <summary>Answers the tries that wait, once all that the operations have done and seen is confirmed.</summary>
-    public void Answer(long commit) => Answer(new BatchAnswer.Ran([.. Footprint.Append(jobs, _replies!)], commit));
+    public void Answer(long commit) =>
+        Answer(new BatchAnswer.Ran([.. Footprint.Append(jobs, _replies!)], commit) { Times = Times.AreLong ? Times : null });
 
     /// <summary>Answers the tries that wait.</summary>
     public void Answer(BatchAnswer answer)

@@ -85,6 +85,7 @@ internal abstract record BatchAnswer
                 to.U8((byte)Kind.Ran);
                 to.Long(ran.Commit);
                 to.Counted(replies.Span);
+                ran.Times?.Write(to);
                 break;
             case Leads leads:
                 to.U8((byte)Kind.Leads);
@@ -107,11 +108,16 @@ internal abstract record BatchAnswer
     private static Ran? ReadRan(ref ByteReader from)
     {
         var commit = from.Long();
-        return JobCodec.DecodeReplies(from.Counted()) is { } replies ? new Ran(replies, commit) : null;
+        var replies = JobCodec.DecodeReplies(from.Counted());
+        return replies is null ? null : new Ran(replies, commit) { Times = from.IsAtEnd ? null : LeaderTimes.Read(ref from) };
     }
 
     /// <summary>The batch has run, and is committed. An operation that has not run has the reply <see cref="Reply.Skipped"/>.</summary>
-    public sealed record Ran(Reply[] Replies, long Commit) : BatchAnswer;
+    public sealed record Ran(Reply[] Replies, long Commit) : BatchAnswer
+    {
+        /// <summary>The times that the leader has spent on it; null if they were short.</summary>
+        public LeaderTimes? Times { get; init; }
+    }
 
     /// <summary>
     /// The try has not run: it names another term, or was first sent too long ago. Also the answer to the question who leads.

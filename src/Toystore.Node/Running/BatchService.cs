@@ -119,11 +119,12 @@ internal sealed class BatchService(
     // that has left.
     private async ValueTask<BatchAnswer> PollAsync(Tenure tenure, BatchTry named, Job[] jobs, Key key, Deadline deadline)
     {
-        var waiter = waiters.Enter(key);
+        var request = jobs[0].Commands[0];
+        var waiter = waiters.Enter(key, new PlaceInLine(Poller: NumberAt(3) ?? 0, Ticket: NumberAt(4) ?? 0));
         try
         {
             var answer = await tenure.RunAsync(named, jobs, deadline);
-            if (answer is not BatchAnswer.Ran { Replies: [Reply.Integer(var version)] } ran || !IsKnown(version))
+            if (answer is not BatchAnswer.Ran { Replies: [Reply.Integer(var version)] } ran || version != NumberAt(2))
             {
                 return answer;
             }
@@ -137,9 +138,9 @@ internal sealed class BatchService(
         }
         finally
         {
-            waiters.Leave(key, waiter);
+            waiters.Leave(waiter);
         }
 
-        bool IsKnown(long version) => jobs[0].Commands[0].TryInteger(2, out var known) && known == version;
+        long? NumberAt(int word) => request.TryInteger(word, out var number) ? number : null;
     }
 }

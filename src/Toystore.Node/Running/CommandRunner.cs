@@ -1,6 +1,7 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Blocking;
 using Toystore.Node.Jobs;
 using Toystore.Node.Logs;
 using Toystore.Node.Rounds;
@@ -18,6 +19,7 @@ internal sealed class CommandRunner(
     Execution execution,
     LongRuns longRuns,
     WriteBehind behind,
+    KeyWaiters waiters,
     JobQueriesServices queries,
     long openBytesMax,
     NodeRandom random,
@@ -65,6 +67,11 @@ internal sealed class CommandRunner(
                 return failure;
             }
 
+            if (job.Place is { } place && !IsItsTurn(job, place))
+            {
+                return KeyWaiters.NotItsTurn;
+            }
+
             if (attempts is { IsLong: true })
             {
                 BeginLong(batch, index, attempts);
@@ -109,7 +116,7 @@ internal sealed class CommandRunner(
                 return outcome.Reply;
             case JobOutcomeKind.NeedsKeys:
                 attempts.Found.UnionWith(outcome.Missing);
-                return ExcessOf(attempts);
+                return ExcessOf(batch.Jobs[index], attempts);
             case JobOutcomeKind.NeedsThread or JobOutcomeKind.NeedsQuery when !batch.IsAlone:
                 return Reply.SendAlone.Instance;
             case JobOutcomeKind.NeedsThread:
@@ -137,22 +144,30 @@ internal sealed class CommandRunner(
         return records;
     }
 
+    // A pop takes from the first of its keys that exists.
+    private bool IsItsTurn(Job pop, PlaceInLine place) =>
+        BlockedClients.AwaitedBy(pop).Keys.Where(key => Keys.TypeOf(key) != KeyType.None).Take(1).All(key => waiters.IsFirst(key, place));
+
     // All keys are asked for before any is waited for, so that they come together.
     private bool TryOpenKeys(Job job, Attempts? attempts, out Reply? failure)
     {
         var areOpen = true;
+        var bytesBound = 0L; // a key may be named many times
         failure = null;
         foreach (var key in job.Keys)
         {
             areOpen &= TryOpen(key, ref failure);
+            bytesBound += job.Keys.Length > 1 ? BytesOf(key) : 0;
         }
 
         foreach (var key in attempts?.Found ?? Enumerable.Empty<Key>())
         {
             areOpen &= TryOpen(key, ref failure);
+            bytesBound += BytesOf(key);
         }
 
-        return areOpen;
+        failure ??= bytesBound > openBytesMax ? ExcessOf(job, attempts) : null;
+        return areOpen && failure is null;
     }
 
     private bool TryOpen(Key key, ref Reply? failure)
@@ -163,20 +178,23 @@ internal sealed class CommandRunner(
         return isOpen;
     }
 
-    private Reply.Error? ExcessOf(Attempts attempts)
+    private Reply.Error? ExcessOf(Job job, Attempts? attempts)
     {
-        var bytes = attempts.Found.Sum(key =>
-            Keys.IfOpen(key)?.Found is { } found ? found.String?.Bytes.Length ?? found.Collection?.Size ?? 0 : 0
-        );
-        return attempts.Found.Count > Keyspace.KeysMax
-                ? SizeErrors.Of($"A command, a transaction or a script may use at most {Keyspace.KeysMax} keys.")
-            : bytes > openBytesMax
-                ? Errors.Of(
-                    ErrorCause.TooLarge,
-                    $"A transaction or a script may use at most {openBytesMax >> 20} MiB of keys; nothing was done. Split it."
-                )
+        if (attempts?.Found.Count > Keyspace.KeysMax)
+        {
+            return SizeErrors.Of($"A command, a transaction or a script may use at most {Keyspace.KeysMax} keys.");
+        }
+
+        HashSet<Key> used = [.. job.Keys, .. attempts?.Found ?? []];
+        return used.Sum(BytesOf) > openBytesMax
+            ? Errors.Of(
+                ErrorCause.TooLarge,
+                $"A command, a transaction or a script may use at most {openBytesMax >> 20} MiB of keys; nothing was done. Split it."
+            )
             : null;
     }
+
+    private long BytesOf(Key key) => Keys.IfOpen(key)?.Found is { } found ? found.String?.Bytes.Length ?? found.Collection?.Size ?? 0 : 0;
 
     // Returns the reply of a run, or undoes its changes and returns the reason why they cannot stay.
     private Reply Checked(Keyspace keys, int firstChange, Reply reply)

@@ -39,6 +39,7 @@ internal sealed class EntryWriter(ReplicatedLog log, Backlog backlog)
     private const int NumberBits = 40;
 
     private readonly Queue<(LogMark Mark, List<Action> Actions)> _unconfirmed = [];
+    private readonly Queue<(LogMark Mark, Action Action)> _awaitingTerm = [];
     private ArrayBufferWriter<byte> _entry = new();
     private List<Action>? _actions;
     private long _appendedBytes;
@@ -48,6 +49,9 @@ internal sealed class EntryWriter(ReplicatedLog log, Backlog backlog)
 
     /// <summary>The index before which all entries of this term are known to be committed; 0 until one is.</summary>
     public long CommittedBefore { get; private set; }
+
+    /// <summary>True if too few voters have a disk that takes writes, so that nothing more is committed. It lasts a whole turn.</summary>
+    public bool IsStuck { get; private set; }
 
     /// <summary>The length of all entries of this term so far, in bytes.</summary>
     public long Bytes => _appendedBytes + _entry.WrittenCount;
@@ -127,6 +131,13 @@ internal sealed class EntryWriter(ReplicatedLog log, Backlog backlog)
     /// </summary>
     public void WhenConfirmed(Action action) => (_actions ??= []).Add(action);
 
+    /// <summary>Runs an action once a majority has confirmed that this node leads, whatever becomes of the open entries.</summary>
+    public void WhenTermIsConfirmed(Action action)
+    {
+        _awaitingTerm.Enqueue((log.Confirm() with { Index = log.Commit }, action));
+        log.Wake(); // a sole voter confirms at once
+    }
+
     /// <summary>Appends the entry, unless it is empty.</summary>
     public void Finish()
     {
@@ -160,6 +171,14 @@ internal sealed class EntryWriter(ReplicatedLog log, Backlog backlog)
             CommittedBefore = first.Mark.Index + 1;
             first.Actions.ForEach(static action => action());
         }
+
+        while (_awaitingTerm.TryPeek(out var first) && log.HasReached(first.Mark))
+        {
+            _awaitingTerm.Dequeue();
+            first.Action();
+        }
+
+        IsStuck = CommittedBefore > 0 && log.LacksDisks;
     }
 
     private ByteWriter Begin(EntryItem item)

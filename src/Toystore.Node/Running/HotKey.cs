@@ -39,6 +39,9 @@ internal sealed class HotKey(Key key)
     /// <summary>The number of the slot's records with the key's last effect; 0 if it has had none since it was loaded.</summary>
     public long Number { get; set; }
 
+    /// <summary>The index of the entry with that effect.</summary>
+    public long Index { get; set; }
+
     /// <summary>The timestamp of the last use.</summary>
     public long UsedAt { get; set; }
 

@@ -59,6 +59,9 @@ internal sealed class HotKeys(
         return hot;
     }
 
+    /// <summary>True if a key has an effect that is not committed, while the log <see cref="EntryWriter.IsStuck"/>.</summary>
+    public bool IsInDoubt(HotKey hot) => entries.IsStuck && hot.Index >= entries.CommittedBefore;
+
     /// <summary>Returns the position that an owner needs to answer for a key that is not in memory.</summary>
     public long NeededIn(Slot slot) => _needed[slot];
 
@@ -98,6 +101,7 @@ internal sealed class HotKeys(
     {
         entries.Add(hot.Slot, effect);
         hot.Number = backlog.Numbers[hot.Slot] + 1;
+        hot.Index = entries.Index;
     }
 
     /// <summary>Logs a container from outside the log. It needs no owner, so it works while they are out of reach.</summary>

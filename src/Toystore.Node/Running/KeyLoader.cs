@@ -24,6 +24,13 @@ internal sealed class KeyLoader(
     CurrentCluster cluster
 )
 {
+    private const int LoadBytesMax = 32 << 20; // an operation whose keys are too large is then refused before it asks for the rest
+
+    private static readonly Reply InDoubt = Errors.Of(
+        ErrorCause.ReadOnly,
+        "The key's last write waits for disks that take no writes; nothing was done. See `toystore status`."
+    );
+
     private readonly Dictionary<ulong, List<HotKey>> _wanted = []; // by their owners
     private readonly List<HotKey> _failed = [];
 
@@ -67,7 +74,12 @@ internal sealed class KeyLoader(
             (CollectionsMarshal.GetValueRefOrAddDefault(_wanted, lane, out _) ??= []).Add(hot);
         }
 
-        return hot.HasRecord;
+        if (hot.HasRecord && keys.IsInDoubt(hot))
+        {
+            Fail(hot, InDoubt);
+        }
+
+        return hot.State == HotKeyState.Idle;
     }
 
     /// <summary>Prepares the loads of a turn.</summary>
@@ -94,16 +106,17 @@ internal sealed class KeyLoader(
     private async Unawaited LoadRecordsAsync(List<HotKey> group)
     {
         var asked = stamp.Value;
-        var (copies, failure) = await owners.ReadAsync(group.ConvertAll(hot => new WantedRecord(hot.Key, keys.NeededIn(hot.Slot))));
+        var wanted = group.ConvertAll(hot => new WantedRecord(hot.Key, keys.NeededIn(hot.Slot)));
+        var (copies, failure) = await owners.ReadAsync(wanted, LoadBytesMax);
         await log.Turn;
         foreach (var (hot, copy) in group.Zip(copies))
         {
             hot.State = HotKeyState.Idle;
-            if (copy is null)
+            if (copy is null && failure is not null)
             {
-                Fail(hot, failure!);
+                Fail(hot, failure);
             }
-            else if (asked == stamp.Value || !OutsideVersions.AreIn(copy))
+            else if (copy is not null && (asked == stamp.Value || !OutsideVersions.AreIn(copy)))
             {
                 keys.TakeLoaded(hot, copy);
             }

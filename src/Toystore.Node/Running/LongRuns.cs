@@ -16,11 +16,13 @@ internal sealed class LongRuns(
     Workspace workspace,
     Execution execution,
     EffectPlanner planner,
-    Func<Action, Task> runAside
+    Func<Action, Task> runAside,
+    TimeProvider time
 )
 {
     private readonly List<HotKey> _borrowed = [];
     private (Batch Batch, int Index, Task Running)? _run;
+    private long _beganAt;
     private JobOutcome _outcome;
     private PlannedEffects? _effects;
 
@@ -52,6 +54,7 @@ internal sealed class LongRuns(
             }
         }
 
+        _beganAt = time.GetTimestamp();
         _run = (batch, index, RunAsync(batch.Jobs[index], batch.AttemptsOf(index)!, check));
     }
 
@@ -64,6 +67,7 @@ internal sealed class LongRuns(
         }
 
         running.GetAwaiter().GetResult();
+        batch.Times.AddRun(index, time.GetElapsedTime(_beganAt));
         _run = null;
         _borrowed.ForEach(static hot => hot.State = HotKeyState.Idle);
         _borrowed.Clear();

@@ -53,9 +53,13 @@ internal sealed class OwnerCalls(
         return reply is PeerReply.OfLog(var bytes) ? OwnerAnswer.Decode(bytes) : null;
     }
 
-    /// <summary>Reads records that have the same owners. Returns null for each that no owner answers for, and then the error.</summary>
-    public async Task<(Container?[] Copies, Reply? Failure)> ReadAsync(List<WantedRecord> records)
+    /// <summary>
+    /// Reads records that have the same owners. Returns null for each that no owner answers for, and then the error. Once it has
+    /// <paramref name="bytesMax"/>, it leaves the others null without an error.
+    /// </summary>
+    public async Task<(Container?[] Copies, Reply? Failure)> ReadAsync(List<WantedRecord> records, long bytesMax = long.MaxValue)
     {
+        var bytes = 0L;
         var copies = new Container?[records.Count];
         var open = Enumerable.Range(0, records.Count).ToList();
         var failure = await AskInTurnAsync(
@@ -66,10 +70,11 @@ internal sealed class OwnerCalls(
                 foreach (var (index, copy) in open.Zip((answer as OwnerAnswer.Copies)?.Each ?? []))
                 {
                     copies[index] = copy;
+                    bytes += copy is null ? 0 : ContainerCodec.SizeOf(copy);
                 }
 
                 var answered = open.RemoveAll(index => copies[index] is not null);
-                return open.Count == 0 ? LoadStep.Done
+                return open.Count == 0 || bytes >= bytesMax ? LoadStep.Done
                     : answered > 0 ? LoadStep.Further
                     : LoadStep.Unanswered;
             }

@@ -74,6 +74,9 @@ internal static class RecordCommands
                     or NodeCommands.Resume
             };
 
+    /// <summary>True for the operations that write no key of their own, but change the log.</summary>
+    public static bool ChangesLog(Job job) => Has(job) && Job.CommandOf(job.Commands[0]).Name is NodeCommands.Sync or NodeCommands.Barrier;
+
     /// <summary>Encodes a container as a word or a reply.</summary>
     public static byte[] BytesOf(Container container)
     {

@@ -4,6 +4,7 @@ using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Logs;
 using Toystore.Node.Runtime;
+using Toystore.Storage;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Running;
@@ -35,6 +36,7 @@ internal sealed class RecordStream(
     private Deadline _sentAt;
     private StreamState _state;
     private bool _needsCuts = true;
+    private bool _hasSaidFull;
 
     private enum StreamState
     {
@@ -51,7 +53,7 @@ internal sealed class RecordStream(
     public long Passed { get; private set; }
 
     /// <summary>True if the owner's disk has only its reserve left.</summary>
-    public bool IsFull { get; private set; }
+    public bool IsFull => _hasSaidFull || log.DiskOf(owner) == StoreWrite.Full;
 
     /// <summary>True if the owner stores what it is sent.</summary>
     public bool IsWorking =>
@@ -124,7 +126,7 @@ internal sealed class RecordStream(
         var answer = await calls.AskAsync(owner, request, Deadline.After(request.Parts.Count == 0 ? limits.Timeout : timeout, time));
         await log.Turn;
         var stored = answer as OwnerAnswer.Stored;
-        IsFull = stored?.IsFull ?? IsFull;
+        _hasSaidFull = stored?.IsFull ?? _hasSaidFull;
         if (stored is not { IsDone: true })
         {
             _state = StreamState.Failed;
@@ -139,7 +141,7 @@ internal sealed class RecordStream(
         }
 
         _state = StreamState.Idle;
-        _askAt = Deadline.After(IsFull ? WhileFull : WhileIdle, time);
+        _askAt = Deadline.After(_hasSaidFull ? WhileFull : WhileIdle, time);
         _sentUpTo = Math.Max(_sentUpTo, end);
         foreach (var part in request.Parts.Where(static part => part.IsLast))
         {

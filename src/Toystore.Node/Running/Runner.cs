@@ -26,6 +26,11 @@ internal sealed class Runner(
     private static readonly TimeSpan ParkTime = TimeSpan.FromMilliseconds(25);
     private static readonly TimeSpan TurnTime = TimeSpan.FromMilliseconds(20); // the loop also has to send heartbeats
 
+    private static readonly Reply NoDisks = Errors.Of(
+        ErrorCause.ReadOnly,
+        "Too few voting nodes have a disk that takes writes; nothing was done. See `toystore status`."
+    );
+
     private readonly List<Batch> _running = []; // in the order of their arrival
     private readonly HashSet<ClientState> _parkedClients = [];
 
@@ -45,13 +50,21 @@ internal sealed class Runner(
         Deadline? due = null;
         foreach (var batch in _running.Where(batch => !longRuns.IsRunning(batch)))
         {
+            if (batch.LoadsSince is { } since)
+            {
+                batch.Times.Load += time.GetElapsedTime(since);
+                batch.LoadsSince = null;
+            }
+
             if (batch.IsSuperseded || batch.BeginBy.HasPassed(time))
             {
                 batch.SkipRest(Reply.SendAgain.Instance);
             }
             else if (!(batch.IsWrite && behind.IsBehind))
             {
+                var bytesBefore = entries.Bytes;
                 Run(batch, endAt);
+                batch.NeedsCommit |= !entries.IsStuck || entries.Bytes > bytesBefore;
             }
 
             if (!batch.IsFinished)
@@ -72,7 +85,24 @@ internal sealed class Runner(
     }
 
     /// <summary>Answers a batch that has finished, once all that it has done and seen is committed.</summary>
-    public void AnswerWhenConfirmed(Batch batch) => entries.WhenConfirmed(() => batch.Answer(log.Commit));
+    public void AnswerWhenConfirmed(Batch batch)
+    {
+        var finishedAt = time.GetTimestamp();
+        if (batch.NeedsCommit || !entries.IsStuck)
+        {
+            entries.WhenConfirmed(Answer);
+        }
+        else
+        {
+            entries.WhenTermIsConfirmed(Answer);
+        }
+
+        void Answer()
+        {
+            batch.Times.Disk = batch.IsWrite ? time.GetElapsedTime(finishedAt) : TimeSpan.Zero;
+            batch.Answer(log.Commit);
+        }
+    }
 
     private void Run(Batch batch, Deadline endAt)
     {
@@ -103,6 +133,11 @@ internal sealed class Runner(
             }
         }
 
+        if (hasParked && !longRuns.IsBusy)
+        {
+            batch.LoadsSince = time.GetTimestamp();
+        }
+
         if (hasParked && !batch.IsAlone)
         {
             batch.ParkedUntil ??= Deadline.After(ParkTime, time);
@@ -117,9 +152,15 @@ internal sealed class Runner(
 
     private bool TryRun(Batch batch, int index)
     {
+        var began = time.GetTimestamp();
         Reply? reply;
         bool hasChanged;
-        if (RecordCommands.Has(batch.Jobs[index]))
+        if (entries.IsStuck && (batch.Jobs[index].IsWrite || RecordCommands.ChangesLog(batch.Jobs[index])))
+        {
+            reply = NoDisks;
+            hasChanged = false;
+        }
+        else if (RecordCommands.Has(batch.Jobs[index]))
         {
             workspace.Flush();
             var before = entries.Bytes;
@@ -138,6 +179,7 @@ internal sealed class Runner(
             reply = commands.Run(batch, index, out hasChanged);
         }
 
+        batch.Times.AddRun(index, time.GetElapsedTime(began));
         if (reply is not null)
         {
             batch.Finish(index, reply, hasChanged);

@@ -46,9 +46,20 @@ public sealed class ErrorCauseTests
         Assert.Equal(new Reply.Error(text), Passed(new Reply.Error(text)));
 
     [Fact]
+    public void A_script_cannot_forge_the_reply_of_a_skipped_operation() =>
+        Assert.Equal(
+            [true, false],
+            JobCodec
+                .DecodeReplies(
+                    JobCodec.Encode([Reply.SendAgain.Instance, new Reply.Error("TRYAGAIN The leader did not get to this request.")])
+                )!
+                .Select(static reply => reply is Reply.Skipped)
+        );
+
+    [Fact]
     public void A_cause_of_a_later_release_is_an_unknown_outcome_and_its_code_is_none()
     {
-        var bytes = JobCodec.Encode([LargeChange.NeedsTime]).ToArray();
+        var bytes = JobCodec.Encode([Errors.Of(Refusals.Stopped)]).ToArray();
         bytes[^3] = 200;
         bytes[^2] = 200;
         var error = Assert.IsType<Reply.Error>(Assert.Single(JobCodec.DecodeReplies(bytes)!));

@@ -1,12 +1,11 @@
 using Toystore.Commands;
 using Toystore.Node.Jobs;
 using Toystore.Tests.Node.Collections;
-using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Jobs;
 
-/// <summary>The footprints of jobs that node 0 sends to other nodes.</summary>
+/// <summary>The footprints of jobs that node 1 sends to the leader.</summary>
 public sealed class FootprintTests
 {
     [Fact]
@@ -25,37 +24,31 @@ public sealed class FootprintTests
         Run(async cluster =>
         {
             var key = cluster.KeyOf(1, 2, 3);
-            var feed = cluster.Nodes[0].Engine.Feed;
+            var feed = cluster.Nodes[1].Engine.Feed;
             await cluster.AskAsync(4, $"sadd {key} x");
             var before = await feed.ReadAsync(key);
             var footprint = await RunAsync(cluster, Words.Of("sadd", key, "y"));
             Assert.Equal(new SoleWrite(before!.Digest, (await feed.ReadAsync(key))!.Digest), footprint.Changed[key]);
         });
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void A_job_that_shares_its_write_with_another_has_no_sole_write(bool isFirst) =>
+    [Fact]
+    public void A_write_has_a_sole_write_although_its_batch_has_others_of_the_key() =>
         Run(async cluster =>
         {
-            var key = cluster.KeyOf(1, 2, 3);
-            cluster.Link(0, 1).Hold();
-            var ahead = cluster.AskAsync(0, $"incr {key}"); // the next jobs wait for this one, and then travel together
-            await cluster.PassAsync(1);
-            var earlier = isFirst ? Task.CompletedTask : cluster.AskAsync(0, $"incr {key}");
-            var running = RunAsync(cluster, Words.Of("incr", key));
-            var later = isFirst ? cluster.AskAsync(0, $"incr {key}") : Task.CompletedTask;
-            cluster.Link(0, 1).Release();
-            await Task.WhenAll(ahead, earlier, running, later);
-            Assert.Null((await running).Changed[key]);
+            var earlier = cluster.AskAsync(1, "incr k");
+            var running = RunAsync(cluster, Words.Of("incr", "k"));
+            await Task.WhenAll(earlier, running, cluster.AskAsync(1, "incr k"));
+
+            var write = Assert.NotNull((await running).Changed["k"]);
+            Assert.NotEqual((await cluster.Nodes[1].Engine.Feed.ReadAsync("k"))!.Digest, write.After);
         });
 
-    private static void Run(Func<TestCluster, Task> scenario) => TestCluster.Run(VotingWorld.Five, scenario);
+    private static void Run(Func<TestCluster, Task> scenario) => LogWorld.Run(LogWorld.Five, scenario);
 
     private static async Task<Footprint> RunAsync(TestCluster cluster, Words request)
     {
         var footprint = new Footprint();
-        Assert.IsNotType<Reply.Error>(await cluster.Nodes[0].Engine.Commands.RunAsync(new Job([request.Kept()]) { Footprint = footprint }));
+        Assert.IsNotType<Reply.Error>(await cluster.Nodes[1].Engine.Commands.RunAsync(new Job([request.Kept()]) { Footprint = footprint }));
         return footprint;
     }
 }

@@ -3,12 +3,11 @@ using Toystore.Core;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Collections;
-using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Jobs;
 
-/// <summary>Scripts on their way to a leader (docs/protocols/rounds.md). Node 1 leads the key, and the client asks node 4.</summary>
+/// <summary>Scripts on their way to the leader. The client asks node 4.</summary>
 public sealed class ScriptDigestTests
 {
     private const int SourceBytes = 10_000;
@@ -39,14 +38,14 @@ public sealed class ScriptDigestTests
         );
 
     [Fact]
-    public void A_leader_that_has_restarted_gets_the_source_again_and_no_job_overtakes_the_script() =>
+    public void A_new_leader_gets_the_source_again_and_no_command_overtakes_the_script() =>
         Run(
             async (cluster, list) =>
             {
                 await PushAsync(cluster, list, "a");
-                await RestartLeaderAsync(cluster, list);
+                await ReplaceLeaderAsync(cluster, list);
                 await Task.WhenAll(PushAsync(cluster, list, "b"), cluster.AskAsync(4, $"rpush {list} c"), PushAsync(cluster, list, "d"));
-                Assert.Equal([false, true], HaveSources(cluster)[..2]);
+                Assert.True(HaveSources(cluster)[0]);
                 Assert.Equal("[a b c d]", await cluster.AskAsync(4, $"lrange {list} 0 -1"));
             }
         );
@@ -57,13 +56,12 @@ public sealed class ScriptDigestTests
             async (cluster, list) =>
             {
                 await AskAsync(cluster, "eval", Length, list);
-                await RestartLeaderAsync(cluster, list);
+                await ReplaceLeaderAsync(cluster, list);
                 var job = new Job([Words.Of("eval", Push, 1, list, "a").Kept(), Words.Of("eval", Length, 1, list).Kept()])
                 {
                     IsTransaction = true,
                 };
                 Assert.Equal("[1 1]", Asking.Text(await cluster.Nodes[4].Engine.Commands.RunAsync(job)));
-                Assert.Equal(2, HaveSources(cluster).Count);
             }
         );
 
@@ -102,20 +100,21 @@ public sealed class ScriptDigestTests
         [
             .. cluster
                 .Fabric.Sent.Select(static sent => sent.Request)
-                .OfType<PeerRequest.RunJobs>()
-                .Select(static sent => sent.Jobs.Length > SourceBytes),
+                .OfType<PeerRequest.RunBatch>()
+                .Where(static batch => batch.Operations() > 0)
+                .Select(static batch => batch.Message.Length > SourceBytes),
         ];
 
-    private static async Task RestartLeaderAsync(TestCluster cluster, Key list)
+    private static async Task ReplaceLeaderAsync(TestCluster cluster, Key list)
     {
-        await cluster.StopAsync(1);
-        await cluster.StartAsync(1);
+        await cluster.StopAsync(0);
+        await cluster.StartAsync(0);
         await cluster.PassAsync(15_000);
         await cluster.AskAsync(4, $"lrem {list} 0 nothing");
         cluster.Fabric.Sent.Clear();
     }
 
-    private static void Run(Func<TestCluster, Key, Task> scenario) => TestCluster.Run(VotingWorld.Five, async cluster =>
+    private static void Run(Func<TestCluster, Key, Task> scenario) => LogWorld.Run(LogWorld.Five, async cluster =>
         {
             var list = cluster.KeyOf(1, 2, 3);
             await cluster.AskAsync(1, $"lpop {list}");

@@ -1,5 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Core.Bytes;
 using Toystore.Core.Versions;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
@@ -90,6 +91,26 @@ internal static class LogWorld
         {
             cluster.Link(from, other).DelayOf = request => TimeSpan.FromMilliseconds(isSlow(request) ? milliseconds : 0);
         }
+    }
+
+    /// <summary>Returns the number of operations in a batch for the leader; 0 for any other request.</summary>
+    public static int Operations(this PeerRequest request)
+    {
+        if (request is not PeerRequest.RunBatch(var bytes))
+        {
+            return 0;
+        }
+
+        var from = new ByteReader(bytes[1..]);
+        BatchTry.Read(ref from);
+        return from.IsAtEnd ? 0 : JobCodec.DecodeJobs(from.Rest())?.Jobs.Length ?? 1;
+    }
+
+    /// <summary>Fails the next batch with operations on a link.</summary>
+    public static void FailNextBatch(this Link link, Passage passage)
+    {
+        var batches = 0;
+        link.Rule = request => request.Operations() > 0 && batches++ == 0 ? passage : Passage.Deliver;
     }
 
     /// <summary>Returns a key whose owners are these, with the first in the first place.</summary>
