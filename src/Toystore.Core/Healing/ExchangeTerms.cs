@@ -29,9 +29,6 @@ internal sealed record ExchangeTerms(
     /// </summary>
     public ulong Document { get; init; }
 
-    /// <summary>The number of times that this side had restarted refills when it named these terms. Not sent to the other side.</summary>
-    internal int RefillRestarts { get; init; }
-
     /// <summary>
     /// This side's positions in the slots that it knows (docs/protocols/writing-behind.md); null in a cluster without a log.
     /// </summary>

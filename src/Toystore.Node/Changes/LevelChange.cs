@@ -117,7 +117,7 @@ internal sealed class LevelChange(TopologyAgreement agreement, Func<IClusterView
             return $"{opening} {string.Join(", ", acceptors)} decide on the topology, and a majority of them must support that level. Start or upgrade one of {string.Join(", ", absent)} first. If they are gone for good, see `toystore topology force`.";
         }
 
-        if (!agreement.UsesLog || unready.Count == 0)
+        if (unready.Count == 0)
         {
             return null;
         }
@@ -144,8 +144,8 @@ internal sealed class LevelChange(TopologyAgreement agreement, Func<IClusterView
             cancellationToken
         );
 
-    private Topology Raised(Topology topology, int wanted, IReadOnlyList<string> without) =>
-        agreement.UsesLog ? topology.RaisedTo(wanted).With(new FirstVoters(topology, without).Electorate) : topology.RaisedTo(wanted);
+    private static Topology Raised(Topology topology, int wanted, IReadOnlyList<string> without) =>
+        topology.RaisedTo(wanted).With(new FirstVoters(topology, without).Electorate);
 
     private async ValueTask<ChangeReport> RaiseAsync(
         int now,

@@ -17,7 +17,6 @@ namespace Toystore.Node.Changes;
 internal sealed class Succession(
     CurrentCluster cluster,
     KnownSlots known,
-    HeldKeys holds,
     HintStore hints,
     Marks marks,
     IStore store,
@@ -48,7 +47,6 @@ internal sealed class Succession(
 
         var next = new ClusterSnapshot(before.Self, topology, new Ring(topology));
         known.Follow(next.Whole.Ring);
-        holds.Follow(before, next);
         hints.Inherit(SlotSet.OwnedBy(next.Whole.Ring, next.Self).Except(SlotSet.OwnedBy(before.Whole.Ring, before.Self)));
         cluster.Follow(next);
         Wakeup.Set();

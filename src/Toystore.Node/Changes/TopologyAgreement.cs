@@ -116,9 +116,6 @@ internal sealed partial class TopologyAgreement : BackgroundLoop
     /// <summary>The id of this node.</summary>
     public NodeId Self => _setup.Self;
 
-    /// <inheritdoc cref="NodeSetup.UsesLog"/>
-    public bool UsesLog => _setup.UsesLog;
-
     /// <summary>This node's acceptor.</summary>
     public HostedAcceptor Acceptor { get; }
 

@@ -25,8 +25,7 @@ internal sealed class LogCalls(Pipeline pipeline, Positions positions, CurrentCl
     /// <summary>Runs one of the operations. If the reply is an integer, the stamp was outdated, and the caller has to read again.</summary>
     public async ValueTask<Reply> RunAsync(Job job)
     {
-        job.Order = JobOrder.All;
-        var reply = await pipeline.RunAsync(slot: null, job);
+        var reply = await pipeline.RunAsync(job);
         if (reply is Reply.Integer(var stamp))
         {
             Volatile.Write(ref _stamp, stamp);

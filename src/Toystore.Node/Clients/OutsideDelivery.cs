@@ -75,7 +75,7 @@ internal sealed class OutsideDelivery(
     {
         var now = cluster.Now;
         List<OutsideVersions.Unlogged> undelivered = [];
-        foreach (var ownerSets in listed.GroupBy(record => WorkWindow.LaneOf(now, Slot.Of(record.Key))).Chunk(OwnerSetsAtOnce))
+        foreach (var ownerSets in listed.GroupBy(record => now.LaneOf(Slot.Of(record.Key))).Chunk(OwnerSetsAtOnce))
         {
             var isHopeless = undelivered.Count > 0 && finder.Route is null;
             IEnumerable<OutsideVersions.Unlogged>[] left = isHopeless

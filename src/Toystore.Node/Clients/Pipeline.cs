@@ -22,13 +22,12 @@ internal sealed class Pipeline(
     Sender sender,
     LeaderFinder finder,
     MergedSlots merged,
-    JobRouter merging,
-    CurrentCluster cluster,
+    Fallback fallback,
     NodeLimits limits,
     NodeCounters counters,
     RecentWaits? waits,
     TimeProvider time
-) : IJobRouter
+)
 {
     private const int SharedBatchesMax = 2; // one is filled at the leader while the other is synced
     private const int FullBatchesMax = 4;
@@ -41,6 +40,9 @@ internal sealed class Pipeline(
     private static readonly TimeSpan AskedTimeMax = TimeSpan.FromSeconds(1); // other clients wait for the batch
     private static readonly Reply NoLeader = Errors.Of(Refusals.NoLeader);
     private static readonly Reply Abandoned = Errors.Of(ErrorCause.Busy, "The client has left; nothing was done.");
+    private static readonly Reply TooLarge = SizeErrors.Of(
+        $"A command or a transaction can have at most {JobCodec.BytesMax >> 20} MiB."
+    );
     private static readonly Reply NoMajority = Errors.Of(
         ErrorCause.Unavailable,
         "A majority of the voting nodes cannot be reached; nothing was done. Try again when more nodes are up."
@@ -51,16 +53,19 @@ internal sealed class Pipeline(
     private readonly Queue<Line> _ready = [];
     private int _sharedBatches;
 
-    public ValueTask<Reply> RunAsync(Slot? slot, Job job, IFollowUp? followUp = null)
+    /// <summary>Runs an operation after its client's earlier ones.</summary>
+    public ValueTask<Reply> RunAsync(Job job)
     {
         var single = new SingleJob();
-        Submit(new Operation(job, single, 0) { FollowUp = followUp });
+        Run(job, single, 0);
         return single.Result;
     }
 
-    public void Run(Job job, IFollowUp followUp, JobList list, int number) =>
-        Submit(new Operation(job, list, number) { FollowUp = followUp });
+    /// <summary>Runs an operation in the same way, and gives its reply to a receiver.</summary>
+    public void Run(Job job, IJobReceiver receiver, int number) =>
+        Submit(new Operation(job, receiver, number) { Steps = KeyParts.MustSplit(job) ? HalvesOf(job) : null });
 
+    /// <summary>Runs the steps of an operation in its place. The steps must have no <see cref="Job.Client"/>.</summary>
     public ValueTask<Reply> RunInStepsAsync(Job job, Func<ValueTask<Reply>> steps)
     {
         var single = new SingleJob();
@@ -68,15 +73,16 @@ internal sealed class Pipeline(
         return single.Result;
     }
 
+    /// <summary>Runs a long poll beside all other operations, since its reply may be held back.</summary>
     public async ValueTask<Reply> RunBesideAsync(Slot slot, Job job) =>
         await sender.RunAsync([job], BatchKind.Poll, Deadline.After(limits.Timeout, time)) switch
         {
-            [var reply] when reply is not (Reply.Skipped or Reply.Error { Cause: ErrorCause.Unavailable }) => reply,
-            null when !finder.IsOutOfReach => NoLeader,
-            [Reply.Skipped] => NoLeader,
-            _ => await MergeAsync(job, NoMajority),
+            [var reply] when reply is not Reply.Skipped => reply,
+            null when finder.IsOutOfReach => NoMajority,
+            _ => NoLeader,
         };
 
+    /// <summary>True if the leader is silent, and not yet known to be out of reach.</summary>
     public bool HasSilentLeader(Slot slot) => finder.Route is null && !finder.IsOutOfReach;
 
     private void Submit(Operation operation)
@@ -308,7 +314,7 @@ internal sealed class Pipeline(
     private bool TryWithdraw(Operation operation)
     {
         var reply =
-            operation.Job.Bytes > JobCodec.BytesMax ? JobQueue.TooLarge
+            operation.Job.Bytes > JobCodec.BytesMax ? TooLarge
             : operation.Job.IsAbandoned?.Invoke() == true ? Reply.NullArray.Instance
             : operation.Job is { Client.HasLeft: true, IsWrite: false } ? Abandoned
             : operation.Job.Deadline is { } deadline && deadline.Remaining(time) <= (operation.Line!.HasFailed ? LastChance : TimeSpan.Zero)
@@ -331,7 +337,7 @@ internal sealed class Pipeline(
         operation.GoesAlone = reply is Reply.SendAlone;
         if (reply is Reply.Error { Cause: ErrorCause.Unavailable })
         {
-            operation.Steps = () => FallBackAsync(operation, reply);
+            operation.Steps = FallbackOf(job, reply);
             return null;
         }
 
@@ -342,9 +348,9 @@ internal sealed class Pipeline(
             return waited > TimeoutsOfBatch * limits.Timeout && !operation.GoesAlone && job.Deadline is null ? NoLeader : null;
         }
 
-        if (reply is Reply.Error && operation.FollowUp?.Follows(job, reply) == true)
+        if (reply is Reply.Error { Cause: ErrorCause.TooLarge } or Reply.Error { Code: RefusalCode.JobTooLarge } && KeyParts.CanSplit(job))
         {
-            operation.Steps = () => FollowUpAsync(operation, reply);
+            operation.Steps = HalvesOf(job);
             return null;
         }
 
@@ -356,26 +362,15 @@ internal sealed class Pipeline(
         return reply;
     }
 
-    private async ValueTask<Reply> FallBackAsync(Operation operation, Reply refusal)
+    private Func<ValueTask<Reply>> FallbackOf(Job job, Reply refusal) =>
+        () => fallback.RunAsync(job, refusal, new Steps(job, RunAsync, counters));
+
+    // A half that is still too large is halved again.
+    private Func<ValueTask<Reply>> HalvesOf(Job job)
     {
-        var reply = await MergeAsync(operation.Job, refusal);
-        if (reply is not Reply.Error { Cause: not (null or ErrorCause.Unknown) })
-        {
-            counters.CountFallback();
-            merged.Note(operation.Job.OnlySlot!.Value);
-        }
-
-        return await FollowUpAsync(operation, reply);
+        job.Footprint?.Clear();
+        return () => KeyParts.RunAsync(job, new Steps(job, RunAsync, counters));
     }
-
-    private static ValueTask<Reply> FollowUpAsync(Operation operation, Reply reply) =>
-        operation.FollowUp is { } followUp && followUp.Follows(operation.Job, reply) ? followUp.RunAsync(operation.Job, reply) : new(reply);
-
-    // An operation on several slots is refused here, and its follow-up may split it.
-    private ValueTask<Reply> MergeAsync(Job job, Reply refusal) =>
-        job is { OnlySlot: { } slot } && job.MayFallBack(cluster.Now) && !RecordCommands.Has(job)
-            ? merging.RunAsync(slot, job with { Client = null, Order = JobOrder.Slot })
-            : new(refusal);
 
     // The operations of one client that are not under way, in order.
     private sealed class Line(ClientState? client)
@@ -396,8 +391,6 @@ internal sealed class Pipeline(
         public IJobReceiver Receiver => receiver;
 
         public int Number => number;
-
-        public IFollowUp? FollowUp { get; init; }
 
         public Line? Line { get; set; }
 

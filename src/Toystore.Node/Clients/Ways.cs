@@ -6,6 +6,7 @@ using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Jobs;
+using Toystore.Node.Merging;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Running;
@@ -28,6 +29,7 @@ internal sealed class Ways(
     MergedSlots merged,
     ReadRouter readRouter,
     WriteRouter writeRouter,
+    ShareWriter shares,
     ReadCoordinator reads,
     QuorumReader reader,
     QuorumWriteCallServices writeCalls,
@@ -133,7 +135,7 @@ internal sealed class Ways(
             return outcome is WriteOutcome.Done done && options.W > done.Copies ? await AddCopiesAsync(write, done) : outcome;
         }
 
-        var mayMerge = options.DependsOnValue ? WriteRouter.MayAddToShare(cluster, key, options) : options.Sloppy != false;
+        var mayMerge = options.DependsOnValue ? ShareWriter.Takes(cluster, key, options) : options.Sloppy != false;
         if (!mayMerge || reply is not Reply.Error { Cause: ErrorCause.Unavailable })
         {
             return FailureOf(reply, ConditionalWrites.CopiesOf(cluster.Ring.QuorumsOf(slot)));
@@ -141,7 +143,7 @@ internal sealed class Ways(
 
         counters.CountFallback();
         var attempt = options.DependsOnValue
-            ? await writeRouter.AddToShareAsync(cluster, slot, key, options)
+            ? await shares.AddAsync(cluster, key, options)
             : await writeRouter.RouteWriteAsync(write);
         merged.Note(slot);
         return attempt;

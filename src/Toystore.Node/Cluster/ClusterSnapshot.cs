@@ -82,7 +82,7 @@ internal sealed class ClusterSnapshot
     /// <summary>The view for copies, hints, repair and floors: the owners in all regions.</summary>
     public ClusterSnapshot Whole => Voters._whole ?? this;
 
-    /// <summary>The voters of the cluster's log; null if it orders its operations with ballots.</summary>
+    /// <summary>The voters of the cluster's log; null until the cluster has been raised.</summary>
     public Electorate? Electorate { get; }
 
     /// <summary>True if the cluster orders its operations with a log.</summary>
@@ -113,6 +113,20 @@ internal sealed class ClusterSnapshot
     /// </summary>
     public ClusterSnapshot ForClientOf(NodeId node, Key key, bool fallsBack) =>
         Region is null ? For(key) : For(key, fallsBack, Topology.RegionOf(node));
+
+    /// <summary>Returns a hash of a slot's owners, and of which comes first. The slots of one lane can share a message.</summary>
+    public ulong LaneOf(Slot slot)
+    {
+        var owners = Ring.Owners(slot);
+        var lane = owners[0].Value;
+        foreach (var owner in owners)
+        {
+            var spread = owner.Value * 0x9e3779b97f4a7c15;
+            lane += spread ^ (spread >> 29);
+        }
+
+        return lane;
+    }
 
     /// <summary>Returns the view of a newer topology in which a request goes on. Its key may have become local or global.</summary>
     public ClusterSnapshot ContinueIn(ClusterSnapshot newer, Key key) =>

@@ -44,9 +44,6 @@ internal sealed record NodeSetup(NodeId Self, Topology Topology)
     /// <summary>The settings with which a cluster is founded.</summary>
     public ClusterSettings SettingsToFound { get; init; }
 
-    /// <summary>True if a cluster that this node founds or raises gets a log.</summary>
-    public bool UsesLog { get; init; } = true;
-
     /// <summary>The settings of a new cluster whose options name none.</summary>
     public ClusterSettings DefaultSettings { get; init; }
 

@@ -9,7 +9,7 @@ namespace Toystore.Node.Collections;
 
 /// <summary>
 /// A collection in the memory of the node that runs its commands, with the state that tells whether it still matches the stored collection.
-/// Only the round of its slot, or its one <see cref="Loading"/>, touches it; <see cref="NoteArrival"/> is for any thread.
+/// Only the operation that has it open, or its one <see cref="Loading"/>, touches it; <see cref="NoteArrival"/> is for any thread.
 /// </summary>
 /// <remarks>
 /// An <em>arrival</em> is an element record that has changed on this node's disk, but not through a command that ran here, so it has to be
@@ -55,12 +55,7 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     /// <summary>The digest of the head's record under which nothing was missing here; null if something may be.</summary>
     public ulong? CompleteAtHeadDigest { get; set; }
 
-    /// <summary>
-    /// The ballot under which a majority is known to have these elements, apart from the arrivals (collections.md, rule 8); null if none.
-    /// </summary>
-    public SlotLead? ConfirmedAtBallot { get; set; }
-
-    /// <summary>True if a load has run out of memory. The next round reports that, and evicts the collection.</summary>
+    /// <summary>True if a load has run out of memory. The next operation reports that, and evicts the collection.</summary>
     public bool LacksMemory { get; set; }
 
     /// <summary>
@@ -68,14 +63,11 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     /// </summary>
     public HybridTime AwaitsUntil { get; set; }
 
-    /// <summary>The records that the present load has taken although disks have refused their write-back; null if there are none.</summary>
-    public HashSet<Key>? Refused { get; set; }
-
     /// <summary>True once this node's records have been read.</summary>
     public bool IsLoaded { get; set; }
 
     /// <summary>
-    /// The last work of bringing the elements up to date, or of sorting them. It may take longer than the round that began it.
+    /// The last work of bringing the elements up to date. It may take longer than the operation that began it.
     /// </summary>
     public Task Loading { get; set; } = Task.CompletedTask;
 
@@ -112,13 +104,6 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     {
         ImmutableInterlocked.Update(ref _arrivals, static (arrivals, added) => arrivals.Add(added), record);
         return _arrivals.Count <= Math.Max(ArrivalsMin, collection.Count / ElementsOfArrival) || !Loading.IsCompleted;
-    }
-
-    /// <summary>Notes that nothing is missing under a head.</summary>
-    public void NoteWhole(in HeadReading reading)
-    {
-        CompleteAtHeadDigest = reading.Record;
-        ConfirmedAtBallot = reading.Lead ?? ConfirmedAtBallot;
     }
 
     /// <summary>Returns the records that have arrived, and forgets them.</summary>

@@ -196,12 +196,7 @@ internal sealed class ReplacedElements(
     {
         var places = Array.ConvertAll(elements, static held => StoreKey.Data(held.Key));
         var writes = Array.ConvertAll(elements, held => TombstoneOf(held.Container));
-        var set = new WriteSet(places, index => writes[index], Options)
-        {
-            IsAtomic = false,
-            BeginBy = RequestDeadline,
-            Deadline = RequestDeadline,
-        };
+        var set = new WriteSet(places, writes, Options) { BeginBy = RequestDeadline, Deadline = RequestDeadline };
         return Commit.OfOneAsync(commitServices, cluster, set);
 
         // The context of the key says nothing about this record, so the tombstone covers only versions that the record has.

@@ -10,9 +10,6 @@ namespace Toystore.Node.Collections;
 /// </summary>
 internal static class UnconfirmedDeletes
 {
-    /// <summary>The head under which a leader compares the owners after such a delete. It shows no element.</summary>
-    public static readonly CollectionHead Head = new(KeyType.Set, [0]) { IsUnconfirmed = true };
-
     private const int IdBytes = 16;
 
     private static ReadOnlySpan<byte> Mark => "elements"u8;

@@ -17,7 +17,7 @@ namespace Toystore.Node.Copies;
 /// Reads take no lock on their key, so callers bracket their use of a copy instead. A hold or a notice begins before the copy is read, and
 /// ends once the write can be read. A plain read begins with <see cref="Watch"/>, and asks afterwards whether the key has stayed free.
 /// </remarks>
-internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom random, TimerWheel wheel, TimeProvider time)
+internal sealed class HeldKeys( NodeRandom random, TimerWheel wheel, TimeProvider time)
 {
     private const int WaitsMax = 5; // the most waits of a new hold while this node's disk is busy with a write of its key
     private const int SlowWriteWaitsMax = 4; // a notice younger than this many waits may belong to a write that is only slow
@@ -45,17 +45,8 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
     /// <summary>Holds the slots in which an earlier process may have held keys. No key is free before this call.</summary>
     public void Load(ClusterSnapshot cluster)
     {
-        // The rounds of a cluster's only member have ended with its process, unless they have left a vote.
-        var hasOtherLeaders = cluster.Topology.Members.Length > 1;
-        HoldSlots(SlotsWithBallots(cluster).Where(slot => hasOtherLeaders || votes.VoteOf(slot).Open is not null));
         _isLoaded = true;
     }
-
-    /// <summary>
-    /// Holds the slots whose quorums are about to change, because a new quorum need not include an owner that holds a key.
-    /// </summary>
-    public void Follow(ClusterSnapshot before, ClusterSnapshot next) =>
-        HoldSlots(SlotsWithBallots(before).Where(slot => next.Ring.QuorumsOf(slot) != before.Ring.QuorumsOf(slot)));
 
     /// <summary>Returns a random id for a notice or a round. It is odd, and so never 0.</summary>
     public ulong NewName() => random.Next() | 1;
@@ -122,7 +113,7 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
 
     /// <summary>Holds a key for a round. Returns false if the round must not read it yet, and has to use <see cref="HoldAsync"/>.</summary>
     public bool TryHold(in StoreKey place, in HoldName hold) =>
-        TryHoldForVote(place, hold) && !IsUnsure(place.Slot) && SurvivesRestart(place.Slot, hold);
+        TryHoldForVote(place, hold) && !IsUnsure(place.Slot) ;
 
     /// <summary>
     /// Holds a key whose digest this node is about to check. Returns false if a plain write is under way, or the round has ended. No
@@ -153,7 +144,6 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
         }
 
         return !IsUnsure(place.Slot)
-            && (SurvivesRestart(place.Slot, hold) || await votes.StorePromiseAsync(place.Slot, hold.Ballot))
             && await AwaitNoticesAsync(place, hold.Round, waitMax, areOwnersUp);
     }
 
@@ -242,13 +232,7 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
     public IEnumerable<QueueReading> Queues() =>
         [new("holds of rounds", _holds.Count, null), new("notices of plain writes", _holds.Notices, null)];
 
-    private bool IsUnsure(Slot slot) => !_isLoaded || known.Missing.Lost.Contains(slot);
-
-    // True if the hold needs nothing more on the disk: it has no ballot, or a stored promise makes the next process hold the slot.
-    private bool SurvivesRestart(Slot slot, in HoldName hold) => hold.Ballot == default || votes.HasStoredPromise(slot);
-
-    private IEnumerable<Slot> SlotsWithBallots(ClusterSnapshot cluster) =>
-        SlotSet.OwnedBy(cluster.Ring, cluster.Self).ToArray().Where(slot => !votes.IsUnused(slot));
+    private bool IsUnsure(Slot slot) => !_isLoaded ;
 
     // Requires the lock.
     private void Publish()

@@ -60,9 +60,6 @@ internal sealed partial class KnownSlots
             known = SlotSet.OwnedBy(_ring, _self);
             topologyNumber = _ring.Topology.Epoch.Number;
             known.ExceptWith(StillUnknown(refilled));
-            // A slot whose votes are missing is stored as unknown too, unless they are missing only because this node was promoted to a
-            // voter.
-            known.ExceptWith(Missing.Without(OnlyPromoted()).All);
         }
 
         if (!await WriteAsync(known, topologyNumber))

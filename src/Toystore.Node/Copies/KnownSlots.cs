@@ -40,9 +40,8 @@ internal sealed partial class KnownSlots
     private volatile SlotSet _shared; // slots with other owners, who may have what this node lacks; replaced, never modified
     private SlotSet? _unreadable; // the slots that answer no reads; replaced, never modified; null if there are none
 
-    public KnownSlots(IStore store, Ring ring, NodeId self, TimeProvider time, ILogger logger, bool hasLog = false)
+    public KnownSlots(IStore store, Ring ring, NodeId self, TimeProvider time, ILogger logger)
     {
-        _hasLog = hasLog;
         _store = store;
         _ring = ring;
         _self = self;
@@ -52,8 +51,6 @@ internal sealed partial class KnownSlots
         _refilling = new Refilling(ring, self, _shared.Copy());
         _unknown = _shared.Copy();
         _unreadable = _shared.Copy();
-        _promoted = Promoted();
-        _missing = MissingVotes.None.Losing(VotedOf(_shared));
     }
 
     /// <summary>The marks, whose stamp for a slot changes when a record of the slot is lost; null if there are none.</summary>
@@ -108,8 +105,8 @@ internal sealed partial class KnownSlots
         {
             lock (_lock)
             {
-                var gained = new SlotSet(_ring.SlotsGainedBy(_self).ToArray()).Except(Doubtful()).Except(Missing.All);
-                return (gained, _refilling.Stayed.Except(Missing.Within(_promoted).All));
+                var gained = new SlotSet(_ring.SlotsGainedBy(_self).ToArray()).Except(Doubtful());
+                return (gained, _refilling.Stayed.Copy());
             }
         }
     }
@@ -124,12 +121,10 @@ internal sealed partial class KnownSlots
         {
             var before = _ring.Topology.Epoch.Number;
             var shared = SharedIn(ring);
-            var followed = FollowedIn(_ring);
             _ring = ring;
             _shared = shared;
             _refilling.Follow(ring);
-            FollowPromotions(before);
-            var gained = ForgottenPromotionsOf(followed);
+            var gained = new SlotSet();
             foreach (var slot in shared.Slots())
             {
                 if (ring.Topology.BegunOf(slot, _self) > before)
@@ -148,12 +143,9 @@ internal sealed partial class KnownSlots
             _unknown.UnionWith(gained);
             _unknown.IntersectWith(shared);
 
-            // A disk that has forgotten gaining a slot has also forgotten its promises and votes there.
-            _missing = (IsInDoubt() ? _missing.Losing(gained) : _missing.Gaining(gained)).Within(VotedOf(shared));
             Publish();
         }
 
-        LacksVotes?.Invoke();
     }
 
     /// <summary>
@@ -192,7 +184,7 @@ internal sealed partial class KnownSlots
     {
         lock (_lock)
         {
-            return _refilling.WantedFrom(other, RefillableOf(slots));
+            return _refilling.WantedFrom(other, slots);
         }
     }
 
@@ -206,12 +198,7 @@ internal sealed partial class KnownSlots
             lock (_lock)
             {
                 var gained = new SlotSet(_shared.ToArray().Where(slot => _ring.Topology.BegunOf(slot, _self) > document));
-                var hasLostAll = known.Count == 0; // then the gained slots stay lost too, as in Follow
                 known.ExceptWith(gained);
-                if (!hasLostAll)
-                {
-                    _missing = _missing.Without(known).Gaining(VotedOf(gained)).Including(_promoted);
-                }
 
                 _refilling.Lacking.ExceptWith(known);
                 _unknown.ExceptWith(known);
@@ -237,7 +224,6 @@ internal sealed partial class KnownSlots
             all = new SlotSet(_unknown.ToArray().Where(slot => _ring.Topology.BegunOf(slot, _self) == 1));
             HasFounded = true;
             _refilling.Lacking.ExceptWith(all);
-            _missing = _missing.Without(all).Including(_promoted);
         }
 
         return await KnowAsync(all, []);
@@ -279,11 +265,9 @@ internal sealed partial class KnownSlots
             }
 
             _unknown.UnionWith(lost);
-            _missing = _missing.Losing(VotedOf(lost));
             Publish();
         }
 
-        LacksVotes?.Invoke();
         Log.SlotsLost(_logger, lost.Count, why);
         return CommitAsync(new SlotSet());
     }
@@ -295,7 +279,6 @@ internal sealed partial class KnownSlots
     /// </summary>
     public bool LoseRecord(Key key)
     {
-        var mayBeStoring = MayBeStoring(key);
         lock (_lock)
         {
             if (!HasOtherOwners(key) || !LoseSlotIf(_damaged.Lose(key), key))
@@ -304,12 +287,6 @@ internal sealed partial class KnownSlots
             }
 
             Marks?.Lose(Slot.Of(key));
-        }
-
-        // The other owners may not have that record yet, so restoring the key from them is not enough.
-        if (mayBeStoring)
-        {
-            _ = LoseAsync(new SlotSet([Slot.Of(key)]), "a record was damaged while an atomic operation was storing it").AsTask();
         }
 
         return true;
@@ -353,7 +330,7 @@ internal sealed partial class KnownSlots
     /// Notes that an anti-entropy exchange with another owner has settled these slots, and that both sides are synced.
     /// <paramref name="knowing"/>: the slots that the other owner knew when the exchange began; <paramref name="stood"/>: the slots in
     /// which its floor has not changed since; <paramref name="document"/>: the number of the topology under which the exchange began, since
-    /// slots that changed after it do not count; <paramref name="restarts"/>: <see cref="Restarts"/> when the exchange began. Returns the
+    /// slots that changed after it do not count. Returns the
     /// slots that are refilled by this, and their damaged keys. Mark these keys as whole, then call <see cref="KnowAsync"/>.
     /// </summary>
     public (SlotSet Slots, IReadOnlyList<Key> Damaged) Merged(
@@ -361,18 +338,17 @@ internal sealed partial class KnownSlots
         SlotSet settled,
         SlotSet knowing,
         SlotSet stood,
-        ulong document = ulong.MaxValue,
-        int restarts = int.MaxValue
+        ulong document = ulong.MaxValue
     )
     {
         var refilled = new SlotSet();
         var damaged = new List<Key>();
         lock (_lock)
         {
-            var wanted = _refilling.Lacking.Union(_refilling.Staying).Intersect(RefillableOf(settled));
+            var wanted = _refilling.Lacking.Union(_refilling.Staying).Intersect(settled);
             var unchanged = wanted
                 .Slots()
-                .Where(slot => _ring.Topology.SinceOf(slot) <= document && _restartOf.GetValueOrDefault(slot) <= restarts);
+                .Where(slot => _ring.Topology.SinceOf(slot) <= document );
             foreach (var slot in unchanged)
             {
                 if (_refilling.Merged(from, slot, knowing.Contains(slot), stood.Contains(slot)))
@@ -463,7 +439,7 @@ internal sealed partial class KnownSlots
         return doubtful;
     }
 
-    private SlotSet Unreadable() => _unknown.Union(Missing.Unchecked);
+    private SlotSet Unreadable() => _unknown.Copy();
 
     private void Publish()
     {

@@ -27,7 +27,6 @@ internal sealed class ChangeParts
         Succession = new Succession(
             basis.Cluster,
             copies.Known,
-            copies.Replica.Holds,
             copies.Hints,
             copies.Marks,
             seams.Store,

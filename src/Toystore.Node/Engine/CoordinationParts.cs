@@ -4,7 +4,6 @@ using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
-using Toystore.Node.Voting;
 using Toystore.Storage;
 
 namespace Toystore.Node;
@@ -31,18 +30,15 @@ internal sealed class CoordinationParts
         Replica = copies.Replica;
         HintStore = copies.Hints;
         Check = copies.Check;
-        Leaders = new LeaderCalls(Cluster, peers, Time);
         Hints = new MissedCopies(Cluster, peers, Replica, HintStore, Limits, seams.PromptHintsMax, Time);
         Hedges = new Hedges(Time);
-        Choice = new PeerChoice(peers, Leaders, new Laggards(HintStore, Time), Random);
-        Window = new WorkWindow(Limits.Timeout, Time);
+        Choice = new PeerChoice(peers, Cluster, new Laggards(HintStore, Time), Random);
         Followers = new Followers(Cluster, peers, Replica, HintStore, Hints, Limits, Time);
-        Fitness = new LeaderFitness(Store, Leaders, Cluster, Clock);
         Observer = new RequestObserver(basis.Self, Counters, Foreground, metrics, Time);
         Serving = new ServingState(isInDoubt, Clock);
-        Reach = new Reach(Cluster, peers, Leaders, Serving, Limits);
+        Reach = new Reach(Cluster, peers, Serving, Limits);
         Learner = new TopologyLearner(Cluster, Wheel);
-        ExtraOwner = new ExtraOwner(Cluster, Leaders, Time);
+        ExtraOwner = new ExtraOwner(Cluster, Reach, Time);
     }
 
     public CurrentCluster Cluster { get; }
@@ -73,19 +69,13 @@ internal sealed class CoordinationParts
 
     public DiskCheck Check { get; }
 
-    public LeaderCalls Leaders { get; }
-
     public MissedCopies Hints { get; }
 
     public Hedges Hedges { get; }
 
     public PeerChoice Choice { get; }
 
-    public WorkWindow Window { get; }
-
     public Followers Followers { get; }
-
-    public LeaderFitness Fitness { get; }
 
     public RequestObserver Observer { get; }
 
@@ -124,7 +114,6 @@ internal sealed class CoordinationParts
     public WriteSpreader Spreader =>
         field ??= new WriteSpreader(
             Waits,
-            Peers,
             Replica,
             HintStore,
             Hints,
@@ -147,7 +136,6 @@ internal sealed class CoordinationParts
         field ??= new WriteCoordinator(
             Counters,
             Replica,
-            Fitness,
             Reach,
             Learner,
             Reader,
@@ -165,15 +153,12 @@ internal sealed class CoordinationParts
         field ??= new WriteRouter(
             Cluster,
             Counters,
-            Waits,
             Peers,
             Choice,
-            Fitness,
             Reach,
             Learner,
             StoreRefusals,
             WriteCoordinator,
-            LeaderSearchServices,
             Limits,
             Time
         );
@@ -183,21 +168,12 @@ internal sealed class CoordinationParts
     public CommitServices CommitServices =>
         field ??= new(Replica, Followers, Reach, StoreRefusals, Spreader, BatchCallsServices, Limits, Wheel, Time);
 
-    public DigestReadsServices DigestReadsServices => field ??= new(Cluster, Replica, Check, Hedges, BatchCallsServices, Limits, Time);
-
-    public HoldingReadServices HoldingReadServices =>
-        field ??= new(Cluster, Replica, Check, Leaders, Reach, ExtraOwner, Reader, BatchCallsServices, Limits, Time);
-
     public LastWriteQuestionServices LastWriteQuestionServices =>
         field ??= new(Peers, Replica, Check, Hedges, Choice, Reach, ExtraOwner, Wheel, Time);
-
-    public LeaderSearchServices LeaderSearchServices => field ??= new(Leaders, Reach, Learner, Time);
 
     public OrderedWriteServices OrderedWriteServices => field ??= new(Peers, Replica, Limits, Time);
 
     public ExtendedReadServices ExtendedReadServices => field ??= new(Cluster, Peers, Replica, Reach, Wheel, Time);
-
-    public ProposalServices ProposalServices => field ??= new(Random, Replica, Limits, Wheel, Time);
 
     public QuorumReadCallServices QuorumReadCallServices =>
         field ??= new(Cluster, Counters, Waits, Peers, Replica, HintStore, Check, Hedges, Choice, Reach, ExtraOwner, Wheel, Time);

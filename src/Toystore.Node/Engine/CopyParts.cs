@@ -37,21 +37,15 @@ internal sealed class CopyParts
         _shardCounters = new ShardCounters(seams.Store, seams.Time);
         Floors = new SlotFloors(seams.Store, Mint, seams.Time, seams.Log) { Counters = _shardCounters };
         Check = new DiskCheck(_cluster.Now.Whole.Ring, basis.Self, basis.Limits.Timeout, seams.Time);
-        if (basis.HasLog)
-        {
-            Positions = new Positions(seams.Store, _shardCounters, _cluster, seams.Time, seams.Log);
-            Outside = new OutsideVersions(seams.Store, Floors, Mint, _cluster);
-        }
-
-        Known = new KnownSlots(seams.Store, setup.Ring, basis.Self, seams.Time, seams.Log, basis.HasLog)
+        Positions = new Positions(seams.Store, _shardCounters, _cluster, seams.Time, seams.Log);
+        Outside = new OutsideVersions(seams.Store, Floors, Mint, _cluster);
+        Known = new KnownSlots(seams.Store, setup.Ring, basis.Self, seams.Time, seams.Log)
         {
             Marks = Marks,
             Positions = Positions,
         };
         Life = new DiskLife(seams.Store, Mint, DiskLife.NumberOf(seams.Disk, basis.Random.Next()), seams.Boot, seams.Time, seams.Log);
         Met = new MetMembers(seams.Store, seams.Time);
-        Votes = new VoteLog(seams.Store, basis.Cluster, Marks, Life, basis.Random, seams.Time);
-        Known.VoteOf = Votes.VoteOf;
         Trees = new TreeBuilder(seams.Store, Untidy, seams.Time, seams.Log) { Outside = Outside };
         var rules = new CopyRules(Mint, siblings, seams.Log) { Marks = Marks, Cluster = basis.Cluster };
         Replica = new Replica(seams.Store, Mint, rules, Floors, Untidy, basis.Counters, seams.Log)
@@ -59,7 +53,7 @@ internal sealed class CopyParts
             Known = Known,
             Life = Life,
             Outside = Outside,
-            Holds = new HeldKeys(Votes, Known, basis.Random, basis.Wheel, seams.Time),
+            Holds = new HeldKeys( basis.Random, basis.Wheel, seams.Time),
         };
         HintLimits = new HintLimits(options.HintBytesMax, options.HintAgeMax, options.HintBytesPerSecond);
         Hints = new HintStore(seams.Store, Mint, rules, HintLimits, basis.Counters, seams.Time, seams.Log);
@@ -115,13 +109,11 @@ internal sealed class CopyParts
     /// <summary>This node's memory of the other members' disks.</summary>
     public MetMembers Met { get; }
 
-    /// <summary>The copies' positions in the cluster's log; null if it has none.</summary>
-    public Positions? Positions { get; }
+    /// <summary>The copies' positions in the cluster's log.</summary>
+    public Positions Positions { get; }
 
-    /// <summary>The versions that the cluster's log may lack; null if it has none.</summary>
-    public OutsideVersions? Outside { get; }
-
-    public VoteLog Votes { get; }
+    /// <summary>The versions that the cluster's log may lack.</summary>
+    public OutsideVersions Outside { get; }
 
     public TreeBuilder Trees { get; }
 
@@ -181,11 +173,7 @@ internal sealed class CopyParts
             await Life.ForgetUnsyncedAsync();
         }
 
-        if (Positions is null)
-        {
-            await Votes.LoadAsync(() => Known.LoseAllAsync("a promise or a vote is damaged"), cancellationToken);
-        }
-        else if (!Known.HasLostAll)
+        if (!Known.HasLostAll)
         {
             await Positions.LoadAsync(Known.KnownOf(SlotSet.OwnedBy(_cluster.Now.Whole.Ring, _cluster.Now.Self)), cancellationToken);
         }

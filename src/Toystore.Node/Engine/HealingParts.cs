@@ -91,8 +91,8 @@ internal sealed class HealingParts
         )
         {
             Count = requests.Counter.Count,
-            Positions = copies.Positions!,
-            Outside = copies.Outside!,
+            Positions = copies.Positions,
+            Outside = copies.Outside,
             Check = copies.Check,
         };
         Pace = new HealingPace(seams.Time, basis.Foreground, seams.Healing.HoweverBusy);

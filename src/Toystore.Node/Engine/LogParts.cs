@@ -7,6 +7,7 @@ using Toystore.Node.Clients;
 using Toystore.Node.Collections;
 using Toystore.Node.Healing;
 using Toystore.Node.Logs;
+using Toystore.Node.Merging;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Routing;
 using Toystore.Node.Running;
@@ -14,7 +15,7 @@ using Toystore.Node.Runtime;
 
 namespace Toystore.Node;
 
-/// <summary>The parts of a node in a cluster that has a log, wired together.</summary>
+/// <summary>The parts of the cluster's log at one node, wired together.</summary>
 internal sealed class LogParts
 {
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(10);
@@ -26,17 +27,17 @@ internal sealed class LogParts
     private readonly LeaderRank _rank;
     private readonly OwnerCalls _owners;
     private readonly KeyWaiters _waiters;
-    private readonly LeaderParts _leader;
+    private readonly RunningParts _running;
     private readonly CollectionReloads _reloads;
 
     public LogParts(
         NodeBasis basis,
         CopyParts copies,
         RequestParts requests,
-        LeaderParts leader,
+        RunningParts running,
         LocalElements elements,
         CollectionReloads reloads,
-        JobRouter merging,
+        MergeSender merging,
         Func<Introductions> introductions
     )
     {
@@ -46,7 +47,7 @@ internal sealed class LogParts
         _copies = copies;
         _requests = parts;
         _introductions = introductions;
-        _leader = leader;
+        _running = running;
         _reloads = reloads;
         _waiters = new KeyWaiters(seams.Time);
         _rank = new LeaderRank(basis.Cluster, seams.Store, copies.Known, parts.Reach, basis.Clock);
@@ -56,7 +57,7 @@ internal sealed class LogParts
             parts.Peers,
             store,
             _rank,
-            copies.Outside!,
+            copies.Outside,
             new Random(seams.Random.Next()),
             seams.Time,
             seams.Log
@@ -67,8 +68,8 @@ internal sealed class LogParts
             BeginTenure = BeginTenure,
             Committed = seams.Committed,
         };
-        OldVotes = new OldVotes(basis.Cluster, seams.Store, copies.Known, copies.Trees, copies.Outside!, seams.Time);
-        Owner = new Owner(basis.Cluster, seams.Store, copies.Replica, copies.Positions!, copies.Outside!, elements, OldVotes, basis.Random);
+        OldVotes = new OldVotes(basis.Cluster, seams.Store, copies.Known, copies.Trees, copies.Outside, seams.Time);
+        Owner = new Owner(basis.Cluster, seams.Store, copies.Replica, copies.Positions, copies.Outside, elements, OldVotes, basis.Random);
         _owners = new OwnerCalls(basis.Cluster, parts.Peers, parts.Reach, Owner, basis.Limits, basis.Wheel, seams.Time);
         Batches = new BatchService(Log, _rank, _waiters, basis.Cluster, parts.Peers, basis.Wheel, seams.Time);
         Finder = new LeaderFinder(Log, Batches, _rank, basis.Cluster, basis.Limits, basis.Wheel, seams.Time);
@@ -77,26 +78,35 @@ internal sealed class LogParts
             new Sender(Finder, Batches, basis.Random, seams.Time),
             Finder,
             merged,
-            merging,
-            basis.Cluster,
+            new Fallback(merging, merged, basis.Cluster, basis.Counters),
             basis.Limits,
             basis.Counters,
             parts.Waits,
             seams.Time
         );
-        Calls = new LogCalls(Pipeline, copies.Positions!, basis.Cluster, seams.Time);
-        Delivery = new OutsideDelivery(copies.Outside!, copies.Replica, Calls, Finder, basis.Cluster, seams.Time);
+        Calls = new LogCalls(Pipeline, copies.Positions, basis.Cluster, seams.Time);
+        Delivery = new OutsideDelivery(copies.Outside, copies.Replica, Calls, Finder, basis.Cluster, seams.Time);
         requests.Router.Ways = new Ways(
             Calls,
             Finder,
             merged,
             parts.ReadRouter,
             parts.WriteRouter,
+            new ShareWriter(
+                new OpenShares(basis.Random, seams.ShareTime),
+                parts.CounterWrites,
+                parts.CommitServices,
+                parts.Reach,
+                running.Streams,
+                basis.Cluster,
+                basis.Limits,
+                seams.Time
+            ),
             parts.ReadCoordinator,
             parts.Reader,
             parts.QuorumWriteCallServices,
             parts.Learner,
-            copies.Outside!,
+            copies.Outside,
             parts.Reach,
             basis.Counters,
             basis.Wheel
@@ -189,26 +199,15 @@ internal sealed class LogParts
             cluster
         );
         var planner = new EffectPlanner(term, _copies.Mint, collections, _copies.Floors, cluster, seams.Packing, random);
-        var announcer = new Announcer(_waiters, _leader.Streams, _leader.Publisher, entries, cluster);
-        var workspace = new Workspace(NewKeyspace(), keys, loader, planner, announcer, _leader.NoteCacheUse);
-        var execution = new Execution(cluster, _basis.Counters, _leader.Refused);
+        var announcer = new Announcer(_waiters, _running.Streams, _running.Publisher, entries, cluster);
+        var workspace = new Workspace(NewKeyspace(), keys, loader, planner, announcer, _running.NoteCacheUse);
+        var execution = _running.NewExecution();
         var longRuns = new LongRuns(Log, NewKeyspace(), workspace, execution, planner, seams.RunAside, time);
         var writes = new ConditionalWrites(keys, planner, announcer, _requests.WriteCoordinator, _requests.CounterWrites, cluster, limits);
         var runner = new Runner(
             Log,
             workspace,
-            new CommandRunner(
-                Log,
-                workspace,
-                execution,
-                longRuns,
-                behind,
-                _waiters,
-                _leader.JobQueriesServices,
-                seams.OpenBytesMax,
-                random,
-                time
-            ),
+            new CommandRunner(Log, workspace, execution, longRuns, behind, _waiters, _running.Queries, limits, seams.OpenBytesMax, random, time),
             new RecordRunner(
                 _basis.Self,
                 workspace,
@@ -244,7 +243,7 @@ internal sealed class LogParts
             _basis.Clock
         );
 
-        Keyspace NewKeyspace() => new(default, random, _leader.KeyspaceLimits);
+        Keyspace NewKeyspace() => new(default, random, _running.KeyspaceLimits);
     }
 
     private async Task<bool> IsRunningAsync(NodeId member)

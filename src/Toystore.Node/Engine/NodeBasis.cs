@@ -23,9 +23,6 @@ internal sealed class NodeBasis(NodeSetup setup, ToystoreOptions options, NodeSe
     /// <summary>The present topology, and the way to a newer one.</summary>
     public CurrentCluster Cluster { get; } = new(new ClusterSnapshot(setup.Self, setup.Topology, setup.Ring));
 
-    /// <summary>True if the cluster has a log, or gets one with its raise.</summary>
-    public bool HasLog => Cluster.Now.HasLog || (setup.UsesLog && Cluster.Now.AwaitsRaise);
-
     /// <summary>The bounds and defaults of clients' requests.</summary>
     public NodeLimits Limits { get; } =
         new(options.ValueBytesMax, options.RequestsMax, options.Timeout, options.Durability) { StaleReads = options.StaleReads };

@@ -18,7 +18,6 @@ using Toystore.Node.Peers;
 using Toystore.Node.Publishing;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;
-using Toystore.Node.Voting;
 using Toystore.Storage;
 
 namespace Toystore.Node;
@@ -122,11 +121,6 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
             return Task.CompletedTask;
         };
 
-    /// <summary>
-    /// The number of slots whose jobs change large strings at a time; null for as many as <see cref="MemoryBudgets.Jobs"/> holds.
-    /// </summary>
-    public int? LargeWritesMax { get; init; }
-
     /// <summary>The number of long computations that run at a time.</summary>
     public int ThreadsAside { get; init; } = 2;
 
@@ -138,9 +132,6 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
 
     /// <summary>The number of missed writes in half a second that become hints at once. Tests lower it to make them wait.</summary>
     public int PromptHintsMax { get; init; } = DefaultPromptHintsMax;
-
-    /// <inheritdoc cref="BallotsAheadOptions"/>
-    public BallotsAheadOptions BallotsAhead { get; init; } = new();
 
     /// <summary>The slow and frequent requests of clients; null if nobody records them.</summary>
     public ClientActivity? Activity { get; init; }

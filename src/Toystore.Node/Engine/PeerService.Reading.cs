@@ -7,7 +7,6 @@ using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
-using Toystore.Node.Voting;
 using Toystore.Storage;
 using Toystore.Tasks;
 
@@ -78,20 +77,6 @@ internal sealed partial class PeerService
 
     private async ValueTask<PeerReply> ReadKeptAsync(PeerRequest.ReadKept read, CancellationToken cancellationToken) =>
         new PeerReply.Held(await copies.Hints.ReadAsync(read.Key, cancellationToken), Unknowing: false);
-
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<PeerReply> HoldAsync(ClusterSnapshot snapshot, PeerCall call, PeerRequest.HoldKey request)
-    {
-        var place = StoreKey.Data(request.Key);
-        if (!await HoldingRead.HoldHereAsync(requests.Coordination.HoldingReadServices, place, request.Hold))
-        {
-            return new PeerReply.Failed("it is starting or being refilled, or cannot store a promise");
-        }
-
-        return request.Fetches
-            ? PeekContainer(place)
-            : await AnswerAsync(snapshot, call with { Request = new PeerRequest.ReadDigest(request.Key) }, CancellationToken.None);
-    }
 
     // A question for the digest or the last write, while the copy is being read. Noticed: the key's state when the question tried to leave
     // its notice.

@@ -45,7 +45,6 @@ internal sealed partial class PeerService(
     public ValueTask<PeerReply> HandleAsync(PeerCall call, CancellationToken cancellationToken)
     {
         var snapshot = basis.Cluster.Now;
-        requests.Coordination.Leaders.NoteRequestFrom(call.From);
         if (AnswerUnderAnyTopology(snapshot, call) is { } answer)
         {
             return new ValueTask<PeerReply>(answer);
@@ -87,19 +86,9 @@ internal sealed partial class PeerService(
             );
         }
 
-        if (IsForLeader(snapshot, call.Request) && requests.Coordination.Reach.IsCutOffFrom(call.From))
-        {
-            return new ValueTask<PeerReply>(PeerReply.Overloaded.Instance);
-        }
-
         if (IsAwaitedByClient(call.Request))
         {
             basis.Foreground.Serve();
-        }
-
-        if (call.Request is PeerRequest.ToLeader relayed && relayed.Leader != snapshot.Self)
-        {
-            return requests.Coordination.Leaders.RelayAsync(relayed, call.Epoch, call.Deadline);
         }
 
         return IsForwardedWrite(call.Request)
@@ -120,14 +109,11 @@ internal sealed partial class PeerService(
                 or PeerRequest.StorePlain
                 or PeerRequest.StoreTogether
                 or PeerRequest.ReadContainer
-                or PeerRequest.Many
-                or PeerRequest.Votes { Kind: VoteKind.Propose or VoteKind.Store };
+                or PeerRequest.Many;
 
     private static bool IsForwardedWrite(PeerRequest request) =>
         request
-            is PeerRequest.CoordinateWrite
-                or PeerRequest.ToLeader { Request: PeerRequest.CoordinateWrite }
-                or PeerRequest.Many { Each: [PeerRequest.CoordinateWrite, ..] };
+            is PeerRequest.CoordinateWrite or PeerRequest.Merge or PeerRequest.Many { Each: [PeerRequest.CoordinateWrite, ..] };
 
     // Returns null for a request that depends on the topology.
     private PeerReply? AnswerUnderAnyTopology(ClusterSnapshot snapshot, in PeerCall call) =>
@@ -178,27 +164,22 @@ internal sealed partial class PeerService(
                 ?? CoordinateAsync(snapshot, read, call, cancellationToken),
 
             // Any member may stand in for owners that cannot be reached, unless only owners count for the write.
-            PeerRequest.CoordinateWrite write => Fence(
-                snapshot,
-                call,
-                write.Key,
-                owns: write.Options.DependsOnValue || write.Options.Sloppy == false
-            ) ?? CoordinateAsync(snapshot, write, LeaderRole.Owner, call),
+            PeerRequest.CoordinateWrite write => Fence(snapshot, call, write.Key, owns: write.Options.Sloppy == false)
+                ?? CoordinateAsync(snapshot, write, call),
             PeerRequest.StoreTogether together => Fence(snapshot, call, together.Each[0].Key, owns: true) ?? StoreAsync(snapshot, together),
-            PeerRequest.HoldKey hold => Fence(snapshot, call, hold.Key, owns: true) ?? HoldAsync(snapshot, call, hold),
-            PeerRequest.ScanElements scan => Fence(snapshot, call, scan.Key, owns: true) ?? jobs.Local.AnswerAsync(scan),
-            PeerRequest.RunJobs or PeerRequest.Votes => AnswerAsLeaderAsync(snapshot, call, call.Request, LeaderRole.Owner),
-            PeerRequest.ToLeader(_, var role, var request) => AnswerAsLeaderAsync(snapshot, call, request, role),
-            PeerRequest.ToVoter(var message) when jobs.Log is { } log => new(log.Log.Receive(call.From, message)),
-            PeerRequest.RunBatch(var message) when jobs.Log is { } log => log.Batches.AnswerAsync(message, call.Deadline),
-            PeerRequest.ToOwner(var message) when jobs.Log is { } log => log.Owner.AnswerAsync(message),
+            PeerRequest.Merge merge => Refusal(snapshot, call, merge.Slot, owns: false) is { } refusal
+                ? new(refusal)
+                : jobs.Merger.AnswerAsync(merge, call.Deadline),
+            PeerRequest.ToVoter(var message) => new(jobs.Log.Log.Receive(call.From, message)),
+            PeerRequest.RunBatch(var message) => jobs.Log.Batches.AnswerAsync(message, call.Deadline),
+            PeerRequest.ToOwner(var message) => jobs.Log.Owner.AnswerAsync(message),
             PeerRequest.ReadKept read => Fence(snapshot, call, read.Key, owns: false) ?? ReadKeptAsync(read, cancellationToken),
             PeerRequest.Rounds asked => AnswerAntiEntropyAsync(snapshot, call.From, asked.Message, cancellationToken),
             PeerRequest.Repair asked => new ValueTask<PeerReply>(new PeerReply.Repair(healing.Repairs.Look(asked.Slot, asked.Begins))),
             PeerRequest.Watch asked => streams.AnswerAsync(call.From, asked),
             PeerRequest.Caches asked => new ValueTask<PeerReply>(eviction.Survey.Answer(call.From, asked)),
             PeerRequest.Insight asked => insight.AnswerAsync(asked, cancellationToken),
-            PeerRequest.AskRoom ask => new ValueTask<PeerReply>(PaceHints(ask)),
+            PeerRequest.AskRoom ask => new ValueTask<PeerReply>(copies.HintPace.Ask(ask)),
             PeerRequest.ScanKeys or PeerRequest.ScanNames => call.Epoch == snapshot.Epoch
                 ? requests.Scanner.ScanAsync(snapshot, call.Request, call.Deadline, cancellationToken)
                 : new ValueTask<PeerReply>(new PeerReply.StaleEpoch(snapshot.Epoch)),
@@ -253,15 +234,5 @@ internal sealed partial class PeerService(
         var reply = await healing.Service.AnswerAsync(snapshot, from, message, cancellationToken);
         await healing.Pace.SpendAsync(message.Length + ((reply as PeerReply.Rounds)?.Message.Length ?? 0), cancellationToken);
         return reply;
-    }
-
-    private PeerReply.Room PaceHints(PeerRequest.AskRoom ask)
-    {
-        if (HintPace.IsBacklog(ask))
-        {
-            requests.Coordination.Fitness.CatchUp.NoteBacklog();
-        }
-
-        return copies.HintPace.Ask(ask);
     }
 }

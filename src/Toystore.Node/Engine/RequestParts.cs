@@ -1,7 +1,6 @@
 using Toystore.Node.Peers;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
-using Toystore.Node.Voting;
 
 namespace Toystore.Node;
 
@@ -16,49 +15,22 @@ internal sealed class RequestParts
             ? null
             : new RequestMetrics(seams.Meter, () => Router?.Underway ?? 0, basis.Options.RequestsMax, basis.Counters);
         Coordination = new CoordinationParts(basis, copies, peers, isInDoubt, metrics);
-        Detours = new DetourSurvey(
-            Coordination.Cluster,
-            Coordination.Store,
-            Coordination.Check,
-            Coordination.Leaders,
-            Coordination.Time,
-            new MemberReports(
-                Coordination.Cluster,
-                Coordination.Peers,
-                Coordination.Leaders,
-                Coordination.Limits,
-                Coordination.Wheel,
-                Coordination.Time
-            ),
-            copies.Known,
-            copies.Votes,
-            seams.Log
-        );
-        Fitness = new FitnessSurvey(
-            Coordination.Cluster,
-            Coordination.Store,
-            Coordination.Leaders,
-            Coordination.Fitness,
-            Coordination.Limits,
-            Coordination.Time,
-            new MemberReports(
-                Coordination.Cluster,
-                Coordination.Peers,
-                Coordination.Leaders,
-                Coordination.Limits,
-                Coordination.Wheel,
-                Coordination.Time
-            ),
-            copies.Known,
-            seams.Log
-        );
 
         Scanner = new KeyScanner(basis.Cluster, seams.Store, copies.Replica, seams.Time);
         Counter = new KeyCounter(Coordination.Cluster, Coordination.Store, Coordination.Peers, Coordination.Time, copies.Known);
+        Lister = new KeyLister(
+            Coordination.Peers,
+            Coordination.Check,
+            Coordination.Learner,
+            Coordination.ReadCoordinator,
+            Coordination.Wheel,
+            Coordination.Time,
+            Scanner,
+            Counter
+        );
         Router = new Router(
             Coordination.Cluster,
             Coordination.Replica,
-            Coordination.Window,
             Coordination.Observer,
             Coordination.Serving,
             Coordination.Reach,
@@ -66,16 +38,7 @@ internal sealed class RequestParts
             Coordination.WriteRouter,
             Coordination.Limits,
             Coordination.Time,
-            new KeyLister(
-                Coordination.Peers,
-                Coordination.Check,
-                Coordination.Learner,
-                Coordination.ReadCoordinator,
-                Coordination.Wheel,
-                Coordination.Time,
-                Scanner,
-                Counter
-            )
+            Lister
         );
     }
 
@@ -84,11 +47,9 @@ internal sealed class RequestParts
     /// <summary>This node's part of a listing.</summary>
     public KeyScanner Scanner { get; }
 
-    public DetourSurvey Detours { get; }
-
-    public FitnessSurvey Fitness { get; }
-
     public KeyCounter Counter { get; }
+
+    public KeyLister Lister { get; }
 
     public Router Router { get; }
 

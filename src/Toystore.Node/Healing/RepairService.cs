@@ -233,7 +233,7 @@ internal sealed class RepairService
             _rounds.Become(_mint.Actor);
 
             var knowing = _known.KnownOf(slots).Except(_floors.Lost);
-            var terms = _rounds.TermsFor(slots, _floors.All, knowing) with { RefillRestarts = _known.Restarts };
+            var terms = _rounds.TermsFor(slots, _floors.All, knowing);
             return Positions.AddTo(terms);
         }
     }
@@ -311,8 +311,7 @@ internal sealed class RepairService
             settled,
             theirs.Knowing,
             stood,
-            Math.Min(mine.Document, theirs.Document),
-            mine.RefillRestarts
+            Math.Min(mine.Document, theirs.Document)
         );
         risen.UnionWith(refilled.Intersect(_floors.Lost));
 

@@ -20,9 +20,6 @@ internal class ClientState
         set => Volatile.Write(ref field, value);
     }
 
-    /// <summary>True if its jobs keep their order across slots too. It may change only while the client has no job under way.</summary>
-    public bool OrdersAllSlots { get; set; }
-
     /// <summary>The number of its jobs that have no reply yet. Only the queue of jobs changes it, and any thread may read it.</summary>
     public int Jobs
     {

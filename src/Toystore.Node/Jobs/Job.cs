@@ -6,7 +6,7 @@ using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Jobs;
 
-/// <summary>One command, or the commands of a transaction, which the leader of a slot runs without interruption.</summary>
+/// <summary>One command, or the commands of a transaction, which the leader runs without interruption.</summary>
 /// <param name="Commands">The commands, each of <see cref="StoreCommands"/> and with a valid number of words.</param>
 internal sealed record Job(IReadOnlyList<WordList> Commands)
 {
@@ -24,7 +24,7 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// <summary>The keys that must still have these versions (<see cref="OpenKey.Version"/>).</summary>
     public IReadOnlyList<(Key Key, long Version)> Watched { get; init; } = [];
 
-    /// <summary>Copies of the keys of other slots that the command reads, as <see cref="NodeCommands.Dump"/> has given them.</summary>
+    /// <summary>Copies of the keys of other slots that a merged command reads, as <see cref="NodeCommands.Dump"/> has given them.</summary>
     public IReadOnlyList<(Key Key, Reply Dump)> Foreign { get; init; } = [];
 
     /// <summary>The user whose rights hold for the job's listings and scripts; null if these may do everything.</summary>
@@ -39,14 +39,8 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// <summary>The client among whose jobs this one keeps its place; null if no other job has to wait for it.</summary>
     public ClientState? Client { get; set; }
 
-    /// <inheritdoc cref="JobOrder"/>
-    public JobOrder Order { get; set; }
-
     /// <summary>For a transaction that only reads and merges, runs its commands one by one. Null if it must stay whole.</summary>
     public Func<ValueTask<Reply>>? RunAsPipeline { get; set; }
-
-    /// <summary>True if the job runs under a ballot whatever its command is, unless it is sent as a fallback.</summary>
-    public bool IsOrdered => Order != JobOrder.None;
 
     /// <summary>True for a call for elements over HTTP or <see cref="IToystore"/>, which ignores <c>without-majority</c>.</summary>
     public bool IsElementCall { get; init; }
@@ -66,45 +60,14 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// <summary>True if one owner may answer the job without a quorum: a single read, and no script.</summary>
     public bool MayBeStale => !RefusesStale && !IsWrite && !IsAtomic && !IsScriptOrTransaction;
 
-    /// <summary>True if the job may use keys that it does not name: a script, the patterns of a sort, a key in another database.</summary>
-    public bool MayUseOtherKeys =>
-        IsScriptOrTransaction || CommandOf(Commands[0]) is { ReadsAnyKey: true } or { MayUseOtherDatabase: true };
-
     /// <summary>True if the job may change keys.</summary>
     public bool IsWrite => Summed.IsWrite;
 
     /// <summary>True if the job may change keys, and has no command that only reads.</summary>
     public bool OnlyWrites => Summed is { IsWrite: true, HasRead: false };
 
-    /// <summary>True if the job needs strict quorums, and must run at its slot's leader.</summary>
+    /// <summary>True if the job depends on what it reads, so that only the log's leader can run it.</summary>
     public bool IsAtomic => Summed.IsAtomic;
-
-    /// <summary>True if the job runs only under a ballot, even if it has no <see cref="Order"/>.</summary>
-    public bool NeedsBallot => IsAtomic && (IsWrite || IsScriptOrTransaction);
-
-    /// <summary>
-    /// True if the owners should vote on the job when they can, even if only so that its writes are stored together, or its keys are read
-    /// at one moment.
-    /// </summary>
-    public bool WantsVote => IsOrdered || NeedsBallot || (IsTransaction ? Summed.HasSeveralKeys : IsScriptOrTransaction);
-
-    /// <summary>True if the hub runs the job when it uses keys of several slots.</summary>
-    public bool MaySpanSlots => Order == JobOrder.All || AlwaysSpansSlots;
-
-    /// <summary>True if the job <see cref="MaySpanSlots"/> whatever its <see cref="Order"/> is.</summary>
-    public bool AlwaysSpansSlots => IsScriptOrTransaction || CommandOf(Commands[0]).IsAtomicAcrossSlots;
-
-    /// <summary>The purpose of a job that is about its slot, and uses no key.</summary>
-    public SlotPurpose Purpose =>
-        !IsStrict ? SlotPurpose.None
-        : IsTransaction ? (Commands.Count == 0 && Watched.Count == 0 ? SlotPurpose.Recovery : SlotPurpose.None)
-        : CommandOf(Commands[0]).Name switch
-        {
-            NodeCommands.Snapshot => SlotPurpose.Snapshot,
-            NodeCommands.Leader => SlotPurpose.Leader,
-            NodeCommands.Receipt => SlotPurpose.Receipt,
-            _ => SlotPurpose.None,
-        };
 
     /// <summary>True for a transaction or a script.</summary>
     public bool IsScriptOrTransaction => IsTransaction || CommandOf(Commands[0]).IsScript;
@@ -147,29 +110,11 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
         }
     }
 
-    /// <summary>Returns a job that makes its slot's owners choose an empty proposal, so that no earlier vote stays undecided.</summary>
-    public static Job Recovery() => new([]) { IsTransaction = true, IsStrict = true };
-
     /// <summary>Returns the command that a request of a job asks for.</summary>
     public static StoreCommand CommandOf(Words request) => request.Command!;
 
     /// <summary>True if the job may run without a majority. Only its sender can tell.</summary>
-    public bool MayFallBack(ClusterSnapshot cluster) => !IsAtomic && (!IsOrdered || IsElementCall || !cluster.RefusesWithoutMajority);
-
-    /// <summary>Returns the keys that the job names outside a slot; null if there are none.</summary>
-    public List<Key>? KeysOutside(Slot slot)
-    {
-        List<Key>? outside = null;
-        foreach (var key in Keys)
-        {
-            if (Slot.Of(key) != slot)
-            {
-                (outside ??= []).Add(key);
-            }
-        }
-
-        return outside;
-    }
+    public bool MayFallBack(ClusterSnapshot cluster) => !IsAtomic && (IsElementCall || !cluster.RefusesWithoutMajority);
 
     private Summary Sum()
     {
@@ -211,7 +156,6 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
         public Key[]? Keys; // null while there is only one
         public int KeyCount;
         public Slot? OnlySlot;
-        public bool HasSeveralKeys;
         public bool IsWrite;
         public bool HasRead;
         public bool IsAtomic;
@@ -233,27 +177,7 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
                 Keys[0] = First;
             }
 
-            HasSeveralKeys |= First != key;
             Keys[KeyCount - 1] = key;
         }
     }
-}
-
-/// <summary>The purposes of jobs that are about a slot.</summary>
-internal enum SlotPurpose
-{
-    /// <summary>The job is an ordinary one.</summary>
-    None,
-
-    /// <summary>See <see cref="Job.Recovery"/>.</summary>
-    Recovery,
-
-    /// <summary>See <see cref="Rounds.SnapshotJobs"/>.</summary>
-    Snapshot,
-
-    /// <summary>See <see cref="NodeCommands.Leader"/>.</summary>
-    Leader,
-
-    /// <summary>See <see cref="Jobs.Receipt.ToAsk"/>.</summary>
-    Receipt,
 }

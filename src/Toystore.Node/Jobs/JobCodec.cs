@@ -19,16 +19,10 @@ internal static class JobCodec
     private const int BytesBesideWords = 64; // of a usual batch
     private const int BytesOfJob = 8; // beside its commands
     private const int BytesOfCommand = 16; // beside the words of a usual one
-    private const int ToFallback = 1;
-    private const int LastResort = 2;
-    private const int HasReceipt = 4;
-    private const int IsShared = 8;
-    private const int InRegion = 16; // only in clusters with regions
     private const int OfTransaction = 1;
     private const int OfUser = 2;
     private const int HasDatabases = 4;
     private const int WantsFootprint = 8;
-    private const int OrderShift = 4; // two bits for the JobOrder
     private const int DepthMax = Commands.Scripts.ScriptReplies.NestingMax + 100;
 
     /// <summary>The error in the place of a reply that does not fit into a frame.</summary>
@@ -37,12 +31,6 @@ internal static class JobCodec
     ) with
     {
         Code = RefusalCode.JobTooLarge,
-    };
-
-    /// <summary>The answer to a batch that cannot be decoded, also for lack of a script. Nothing has run.</summary>
-    public static readonly PeerReply.Failed Unreadable = new("the jobs cannot be read by this release")
-    {
-        Code = RefusalCode.UnreadableJobs,
     };
 
     private enum Tag : byte
@@ -76,67 +64,38 @@ internal static class JobCodec
     }
 
     /// <summary>Encodes jobs. <paramref name="digests"/>: sent instead of script sources (<see cref="ScriptDigests"/>).</summary>
-    public static ReadOnlyMemory<byte> Encode(JobBatch batch, Dictionary<WordList, string>? digests = null)
+    public static ReadOnlyMemory<byte> Encode(Job[] jobs, Dictionary<WordList, string>? digests = null)
     {
         var saved = digests?.Sum(static each => each.Key[1].Length - each.Value.Length) ?? 0;
         var bytes = new ArrayBufferWriter<byte>(
-            BytesBesideWords + (int)batch.Jobs.Sum(static job => job.Bytes + BytesOfJob + (BytesOfCommand * job.Commands.Count)) - saved
+            BytesBesideWords + (int)jobs.Sum(static job => job.Bytes + BytesOfJob + (BytesOfCommand * job.Commands.Count)) - saved
         );
         var to = new ByteWriter(bytes);
-        var flags = (batch.IsToFallback ? ToFallback : 0) | (batch.IsLastResort ? LastResort : 0) | (batch.IsShared ? IsShared : 0);
-        to.U8((byte)(flags | (batch.Receipt is null ? 0 : HasReceipt) | (batch.IsInRegion ? InRegion : 0)));
-        if (batch.Receipt is { } receipt)
-        {
-            to.Key(receipt.Key);
-            to.U64((ulong)receipt.Number);
-        }
-
-        to.Count(batch.Jobs.Length);
-        foreach (var job in batch.Jobs)
+        to.Count(jobs.Length);
+        foreach (var job in jobs)
         {
             Write(to, job, digests);
         }
 
-        if (batch.IsShared)
-        {
-            WriteClients(to, batch.Jobs);
-        }
-
+        WriteClients(to, jobs);
         return bytes.WrittenMemory;
     }
 
     /// <summary>Decodes jobs, as slices of the bytes; null if the bytes are malformed, or name an unknown command or script.</summary>
-    public static JobBatch? DecodeJobs(ReadOnlyMemory<byte> bytes, ScriptDigests? scripts = null)
+    public static Job[]? DecodeJobs(ReadOnlyMemory<byte> bytes, ScriptDigests? scripts = null)
     {
         var from = new ByteReader(bytes);
-        var flags = from.U8(max: ToFallback | LastResort | HasReceipt | IsShared | InRegion);
-        from.Require((flags & InRegion) == 0 || (flags & (ToFallback | IsShared)) == ToFallback);
-        var receipt = (flags & HasReceipt) != 0 ? new Receipt(from.Key(), (long)from.U64()) : null;
-        from.Require(receipt is null || receipt.IsSound);
         var jobs = new Job[from.Count(bytesEach: 4)];
         for (var index = 0; index < jobs.Length && !from.HasFailed; index++)
         {
             jobs[index] = ReadJob(ref from, scripts);
         }
 
-        var isShared = (flags & IsShared) != 0;
-        if (isShared)
-        {
-            ReadClients(ref from, jobs);
-        }
-
-        return from.IsWhole && jobs.Length > 0
-            ? new JobBatch(jobs, (flags & ToFallback) != 0)
-            {
-                IsLastResort = (flags & LastResort) != 0,
-                IsShared = isShared,
-                IsInRegion = (flags & InRegion) != 0,
-                Receipt = receipt,
-            }
-            : null;
+        ReadClients(ref from, jobs);
+        return from.IsWhole && jobs.Length > 0 ? jobs : null;
     }
 
-    /// <summary>Encodes replies. A reply that is too large by itself becomes an error; a round limits the total of the rest.</summary>
+    /// <summary>Encodes replies. A reply that is too large by itself becomes an error; the leader limits the total of the rest.</summary>
     public static ReadOnlyMemory<byte> Encode(IReadOnlyList<Reply> replies)
     {
         var size = SizeBound(replies, each: 0);
@@ -230,7 +189,7 @@ internal static class JobCodec
         }
 
         var flags = (job.IsTransaction ? OfTransaction : 0) | (job.User is null ? 0 : OfUser) | (hasDatabases ? HasDatabases : 0);
-        to.U8((byte)(flags | (job.Footprint is null ? 0 : WantsFootprint) | ((int)job.Order << OrderShift)));
+        to.U8((byte)(flags | (job.Footprint is null ? 0 : WantsFootprint)));
         if (job.User is { } user)
         {
             to.Ascii(user);
@@ -288,7 +247,7 @@ internal static class JobCodec
 
     private static Job ReadJob(ref ByteReader from, ScriptDigests? scripts)
     {
-        var flags = from.U8(max: OfTransaction | OfUser | HasDatabases | WantsFootprint | ((int)JobOrder.All << OrderShift));
+        var flags = from.U8(max: OfTransaction | OfUser | HasDatabases | WantsFootprint);
         var user = (flags & OfUser) != 0 ? from.Ascii() : null;
         var isTransaction = (flags & OfTransaction) != 0;
         var isStrict = from.Bool();
@@ -327,7 +286,6 @@ internal static class JobCodec
             IsTransaction = isTransaction,
             IsStrict = isStrict,
             Place = place,
-            Order = (JobOrder)(flags >> OrderShift),
             User = user,
             Watched = watched,
             Foreign = foreign,

@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Clocks;
 using Toystore.Core.Logs;
+using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Requests;
@@ -40,7 +41,7 @@ internal sealed class LeaderRank(CurrentCluster cluster, IStore store, KnownSlot
             if (now != _ranked)
             {
                 _ranked = now;
-                _voters = [.. now.Electorate!.Voters.Members.OrderBy(voter => Leadership.RankAsHub(now, voter))];
+                _voters = [.. now.Electorate!.Voters.Members.OrderBy(voter => RankOf(now, voter))];
             }
 
             return _voters;
@@ -51,9 +52,9 @@ internal sealed class LeaderRank(CurrentCluster cluster, IStore store, KnownSlot
     public IEnumerable<NodeId> Successors()
     {
         var now = cluster.Now;
-        var ownRegion = Leadership.RankOfRegion(now, now.Self);
+        var ownRegion = RankOfRegion(now, now.Self);
         return Voters.Where(voter =>
-            voter != now.Self && reach.IsConnected(voter) && (!CanLead || Leadership.RankOfRegion(now, voter) < ownRegion)
+            voter != now.Self && reach.IsConnected(voter) && (!CanLead || RankOfRegion(now, voter) < ownRegion)
         );
     }
 
@@ -75,6 +76,23 @@ internal sealed class LeaderRank(CurrentCluster cluster, IStore store, KnownSlot
         }
 
         return lacksQuorum;
+    }
+
+    // A voter that is leaving comes last, since its removal would cost another election.
+    private static (bool IsLeaving, int Region, ulong Id) RankOf(ClusterSnapshot now, NodeId voter) =>
+        (now.Ring.Member(voter) is null or { Phase: MemberPhase.Leaving }, RankOfRegion(now, voter), voter.Value);
+
+    // The voting regions in their order, then the others, and witnesses last.
+    private static int RankOfRegion(ClusterSnapshot now, NodeId node)
+    {
+        var layout = now.Topology.Regions;
+        if (layout.IsEmpty)
+        {
+            return 0;
+        }
+
+        var region = now.Topology.RegionOf(node);
+        return layout.Find(region) is { IsWitness: false } ? layout.Voting.TakeWhile(each => each != region).Count() : RegionLayout.RegionsMax;
     }
 
     private int CountAble(VoterGroup group, ClusterSnapshot now, Func<NodeId, Readiness>? readinessOf)

@@ -15,7 +15,7 @@ namespace Toystore.Node.Operators;
 /// </summary>
 internal sealed class QueueMetrics(
     CurrentCluster current,
-    LeaderCalls leaders,
+    Reach reach,
     ServingState serving,
     NodeLimits limits,
     TimeProvider time,
@@ -44,8 +44,8 @@ internal sealed class QueueMetrics(
 
     private IEnumerable<Measurement<double>> Observe(Func<Backlog, double> valueOf)
     {
-        var self = current.Now.Self;
-        if (leaders.Others().Exists(other => other.CompareTo(self) < 0 && leaders.CanReach(other)))
+        var now = current.Now;
+        if (now.Topology.Members.ToArray().Any(other => other.Id.CompareTo(now.Self) < 0 && reach.IsUp(now, other.Id, Up.Unsuspected)))
         {
             _backlogs = [];
         }

@@ -104,9 +104,6 @@ internal readonly record struct PeerHealth(PeerState State, TimeSpan Latency, in
     /// <summary>The time when the last bytes arrived on the link, even those of a late answer; 0 if there is no connection.</summary>
     public long LastHeard { get; init; }
 
-    /// <summary>The time of the first request for votes since the last bytes arrived; null if there was none.</summary>
-    public long? UnansweredSince { get; init; }
-
     /// <summary>The version of the peer protocol spoken with the peer; 0 if there is no connection.</summary>
     public ushort Version { get; init; }
 

@@ -26,7 +26,6 @@ internal sealed class PeerLink : IAsyncDisposable
     private int _timeoutsInARow;
     private int _backgroundTimeoutsInARow; // never make the peer suspect, or a full bulk lane would make requests fall back
     private long _lastAnswer;
-    private long _votesAskedAt; // the time of the first request for votes since the peer was heard; stale once it is heard again
     private bool _hasBroken;
     private bool _hasLostDisk; // according to the last answer to a request for clients
     private long _answered;
@@ -84,7 +83,6 @@ internal sealed class PeerLink : IAsyncDisposable
             var connection = _data.Answering;
             var failure = _data.Failure;
             var lastHeard = LastHeard;
-            var votesAskedAt = Volatile.Read(ref _votesAskedAt);
             var ignoresPings = _silence?.HasLasted(lastHeard) == true;
             lock (_gate)
             {
@@ -102,7 +100,6 @@ internal sealed class PeerLink : IAsyncDisposable
                 {
                     LastAnswer = _lastAnswer,
                     LastHeard = lastHeard,
-                    UnansweredSince = votesAskedAt > lastHeard ? votesAskedAt : null,
                     IgnoresPings = ignoresPings,
                     HasLostDisk = _hasLostDisk,
                     IsOutdated = failure is { IsOutdated: true },
@@ -179,11 +176,6 @@ internal sealed class PeerLink : IAsyncDisposable
         if (call is null)
         {
             return new(PeerReply.Overloaded.Instance);
-        }
-
-        if (request is PeerRequest.Votes && Volatile.Read(ref _votesAskedAt) <= LastHeard)
-        {
-            Volatile.Write(ref _votesAskedAt, call.StartTimestamp);
         }
 
         var id = call.Id;

@@ -16,7 +16,6 @@ namespace Toystore.Node.Requests;
 internal sealed class Router(
     CurrentCluster current,
     Replica replica,
-    WorkWindow window,
     RequestObserver observer,
     ServingState serving,
     Reach reach,
@@ -27,17 +26,12 @@ internal sealed class Router(
     KeyLister lister
 ) : IPartialStore
 {
-    // The most conditional writes of one slot that take a place in the WorkWindow. Any beyond this number bypass the window and queue at
-    // the slot's leader, so that one slot cannot fill the window.
-    private const int PlacesOfSlotMax = 4;
-
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly ReadOptions DefaultRead = new();
     private static readonly WriteOptions DefaultWrite = new();
     private static readonly ListOptions DefaultList = new();
-    private readonly int[] _windowedWrites = new int[Slot.Count]; // the conditional writes under way, by slot
     private int _underway;
     private int _localUnderway; // requests for region-local keys; those that wait for distant voters cannot use up their limit
 
@@ -226,21 +220,8 @@ internal sealed class Router(
             );
         }
 
-        // A write with an explicit timeout bypasses the window, because the wait for a place would come on top of that timeout.
-        var windowedSlot = options is { DependsOnValue: true, Timeout: null } && !isLocal && Ways is null ? Slot.Of(key) : default(Slot?);
-        var place = default(WorkWindow.Place);
-        var hasSucceeded = false;
         try
         {
-            if (windowedSlot is { } slot && Interlocked.Increment(ref _windowedWrites[slot.Index]) <= PlacesOfSlotMax)
-            {
-                place = await window.EnterAsync(WorkWindow.LaneOf(current.Now, slot));
-                if (!place.IsGranted)
-                {
-                    return request.End(new WriteOutcome.NotDone(NotDoneReason.Overloaded, "The write timed out behind other requests."));
-                }
-            }
-
             var deadline = Deadline.After(options.Timeout ?? limits.TimeoutOf(bytes), time);
             var attempt = serving.Doubt is { } whyNotServing
                 ? Refusals.Transient(whyNotServing)
@@ -253,7 +234,6 @@ internal sealed class Router(
                     : await RouteAsync(new RoutedWrite(current.Now.For(key), Slot.Of(key), key, value, options, deadline));
             }
 
-            hasSucceeded = attempt.Outcome is not (WriteOutcome.NotDone or WriteOutcome.Unknown);
             return request.End(attempt.Outcome);
         }
         catch (Exception exception)
@@ -263,12 +243,6 @@ internal sealed class Router(
         }
         finally
         {
-            if (windowedSlot is { } slot)
-            {
-                Interlocked.Decrement(ref _windowedWrites[slot.Index]);
-            }
-
-            window.Leave(place, hasSucceeded);
             Leave(isLocal);
         }
     }

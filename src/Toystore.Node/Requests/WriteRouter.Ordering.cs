@@ -36,19 +36,6 @@ internal sealed partial class WriteRouter
             return WriteAttempt.StartAgain;
         }
 
-        var attempt = await WriteAtLeaderAsync(write with { Options = options with { Order = WriteOrder.AtLeader } });
-        if (attempt.Outcome is not WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } refusal)
-        {
-            return attempt;
-        }
-
-        // A leader that is busy, changing or cut off is no reason to fall back. The write starts again, and may find the key free.
-        if (!refusal.Is(RefusalCode.Interrupted) && !refusal.Is(RefusalCode.Refilling) && !reach.LacksMajority(snapshot, slot))
-        {
-            await Task.Delay(UntilNextLeader, time);
-            return deadline.HasPassed(time) ? attempt : WriteAttempt.StartAgain;
-        }
-
         // Fall back. The default timeout starts anew, since the leader may have spent it on finding that the owners are away.
         counters.CountFallback();
         if (options.Timeout is null)

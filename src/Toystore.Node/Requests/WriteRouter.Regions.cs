@@ -9,11 +9,12 @@ namespace Toystore.Node.Requests;
 /// <summary>Writes global keys in this node's region while their voters are out of reach (<see cref="Reach.GivesUpVoters"/>).</summary>
 internal sealed partial class WriteRouter
 {
-    private static bool MayWriteInRegion(ClusterSnapshot snapshot, Slot slot, WriteOptions options) =>
+    /// <summary>True if a write's options allow the owners in this node's region to take it.</summary>
+    public static bool MayWriteInRegion(ClusterSnapshot snapshot, Slot slot, WriteOptions options) =>
         options.Sloppy != false && (options.W is null || options.W <= snapshot.Fallback.Ring.Owners(slot).Length);
 
-    // All copies are reported as those of stand-ins, since a strict read may miss the write.
-    private static WriteAttempt AsSloppy(WriteAttempt attempt) =>
+    /// <summary>Reports all copies of a write in the region as those of stand-ins, since a strict read may miss it.</summary>
+    public static WriteAttempt AsSloppy(WriteAttempt attempt) =>
         attempt.Outcome is WriteOutcome.Done done ? done with { StandIns = done.Copies } : attempt;
 
     // A voter without a majority must refuse: reads in this region would not find the write at its stand-ins.
@@ -38,14 +39,5 @@ internal sealed partial class WriteRouter
     {
         counters.CountFallback();
         return AsSloppy(await WriteAtOwnerAsync(write with { Snapshot = write.Snapshot.Fallback }));
-    }
-
-    /// <summary>Adds an increment to this node's share of a counter that merges.</summary>
-    public async ValueTask<WriteAttempt> AddToShareAsync(ClusterSnapshot snapshot, Slot slot, Key key, WriteOptions options)
-    {
-        var deadline = Deadline.After(options.Timeout ?? limits.Timeout, time);
-        return MayWriteInRegion(snapshot, slot, options) && reach.GivesUpVoters(snapshot, slot)
-            ? AsSloppy(await Leader.AddToShareAsync(snapshot.Fallback, key, options, deadline))
-            : await Leader.AddToShareAsync(snapshot, key, options, deadline);
     }
 }

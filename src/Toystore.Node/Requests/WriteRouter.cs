@@ -16,23 +16,17 @@ namespace Toystore.Node.Requests;
 internal sealed partial class WriteRouter(
     CurrentCluster current,
     NodeCounters counters,
-    RecentWaits? waits,
     IPeers peers,
     PeerChoice peerChoice,
-    LeaderFitness fitness,
     Reach reach,
     TopologyLearner learner,
     StoreRefusals storeRefusals,
     WriteCoordinator writeCoordinator,
-    LeaderSearchServices leaderSearchServices,
     NodeLimits limits,
     TimeProvider time
 )
 {
-    /// <summary>This node as a leader. To be set before the first request.</summary>
-    public ILeader Leader { get; set; } = null!;
-
-    /// <summary>Routes a write to an owner, or to the slot's leader if the write depends on the current value.</summary>
+    /// <summary>Routes a write to an owner. Only the log takes one that depends on the current value.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<WriteAttempt> RouteWriteAsync(RoutedWrite write)
     {
@@ -46,17 +40,6 @@ internal sealed partial class WriteRouter(
         if (options.DependsOnValue && snapshot.View == OwnerView.Local)
         {
             return new WriteOutcome.Invalid(LocalKeyRefusal.For(snapshot.Topology.Regions.LocalPrefixOf(key.Span)!));
-        }
-
-        if (options.DependsOnValue)
-        {
-            var began = time.GetTimestamp();
-            var atomic = await WriteAtLeaderAsync(write);
-            waits?.NoteLeader(key, began);
-            var lacksMajority =
-                atomic.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } refused
-                && (!refused.IsTransient || reach.LacksMajority(snapshot, slot));
-            return lacksMajority && MayAddToShare(snapshot, key, options) ? await AddToShareAsync(snapshot, slot, key, options) : atomic;
         }
 
         if (reach.SkipsVoters(snapshot, slot) && MayWriteInRegion(snapshot, slot, options))
@@ -95,11 +78,6 @@ internal sealed partial class WriteRouter(
         // An owner whose own store accepts no writes lets another one coordinate: others may well have room.
         return await ForwardInOrderAsync(write, refused);
     }
-
-    /// <summary>True for an increment of a counter that merges, which a node can add to its own share without a majority.</summary>
-    public static bool MayAddToShare(ClusterSnapshot snapshot, Key key, WriteOptions options) =>
-        options is { Update: Update.Add or Update.AddFraction, Precondition: null, Sloppy: not false }
-        && snapshot.Topology.Policies.For(key) == ConflictPolicy.Counters;
 
     private static bool IsUnwritable(WriteAttempt attempt) =>
         attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.DiskFull or NotDoneReason.ReadOnly or NotDoneReason.Overloaded };
@@ -184,61 +162,6 @@ internal sealed partial class WriteRouter(
 
         return refused ?? storeRefusals.Unwritable();
     }
-
-    // Dynamo has no read-modify-write. Here it goes to the leader of its slot, whichever node was asked.
-    private async ValueTask<WriteAttempt> WriteAtLeaderAsync(RoutedWrite write)
-    {
-        var (snapshot, slot, key, value, options, deadline) = write;
-        var search = new LeaderSearch(leaderSearchServices, snapshot, slot, OperationKind.Atomic, deadline);
-        while (search.Choice is { Node: { } leader } choice)
-        {
-            PeerReply reply;
-            if (leader != snapshot.Self)
-            {
-                if (deadline.HasPassed(time))
-                {
-                    return Refusals.LateRequest;
-                }
-
-                reply = await search.CallAsync(new PeerRequest.CoordinateWrite(key, value, options), canBeRepeated: false);
-            }
-            else if (fitness.RefusalOfWrite(slot, value) is { } refused)
-            {
-                reply = new PeerReply.Written(refused);
-            }
-            else
-            {
-                var (attempt, redirect) = await Leader.WriteAsync(snapshot, choice.Role, key, value, options, deadline);
-                if (redirect is null)
-                {
-                    return attempt;
-                }
-
-                reply = new PeerReply.Redirected(redirect);
-            }
-
-            if (await search.IsOvertakenAsync(reply))
-            {
-                return WriteAttempt.StartAgain;
-            }
-
-            if (!search.GoesOnAfter(reply))
-            {
-                return OutcomeOf(reply, leader, options.W ?? snapshot.Ring.QuorumsOf(slot).Writes);
-            }
-
-            // Every owner has resigned in favour of the others. That ends with their next survey, so wait and start again.
-            if (choice.IsLastResort && IsResignation(reply) && deadline.Remaining(time) > 2 * UntilNextLeader)
-            {
-                await Task.Delay(UntilNextLeader, time);
-                return WriteAttempt.StartAgain;
-            }
-        }
-
-        return search.Refusal;
-    }
-
-    private static bool IsResignation(PeerReply reply) => reply is PeerReply.Written(WriteOutcome.NotDone { Code: RefusalCode.Resigned });
 
     // WasReached: true if the node was sent the request.
     private async ValueTask<(WriteAttempt Attempt, bool WasReached)> AskToWriteAsync(NodeId node, RoutedWrite write)

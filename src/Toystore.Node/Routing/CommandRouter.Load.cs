@@ -15,8 +15,8 @@ internal sealed partial class CommandRouter
     public void PublishWaits(Meter meter) =>
         meter.CreateObservableCounter(
             "toystore.request.throttled",
-            () => window.Waits + Pipelines.Pauses + LocalPipelines.Pauses,
+            () => Pipelines.Pauses + LocalPipelines.Pauses,
             "{wait}",
-            "Times that a pipeline or a call to a leader waited because the node had enough work."
+            "Times that a pipeline waited because the node had enough work."
         );
 }

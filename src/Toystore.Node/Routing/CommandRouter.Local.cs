@@ -1,5 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Node.Clients;
 using Toystore.Node.Jobs;
 
 namespace Toystore.Node.Routing;
@@ -53,7 +54,7 @@ internal sealed partial class CommandRouter
         var command = Job.CommandOf(job.Commands[0]);
         if (job.Keys.Length > 1 && !AreAllLocal(job.Keys))
         {
-            return await KeyParts.RunAsync(job, new Steps(this, job), isApart: IsLocal);
+            return await KeyParts.RunAsync(job, new Steps(job, RouteAsync, counters), groupOf: key => IsLocal(key) ? 1 : 0);
         }
 
         var client = new ClientState { R = job.Client?.R, W = job.Client?.W };

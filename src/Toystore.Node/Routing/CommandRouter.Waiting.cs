@@ -119,17 +119,4 @@ internal sealed partial class CommandRouter
     }
 
     private ElementProbe ProbeOf(Job job) => new(job, read => RunAsync(read, isRequest: false), current);
-
-    // A blocking command for several slots takes a step for each key, and some of these keys may be empty.
-    private async Task<bool> TrySkipEmptyAsync(Job step)
-    {
-        var probe = ProbeOf(step);
-        if (!step.IsWrite || !await probe.FindsNothingAsync())
-        {
-            return false;
-        }
-
-        await probe.NoteConsumerAsync();
-        return true;
-    }
 }

@@ -4,7 +4,7 @@ using Toystore.Tasks;
 
 namespace Toystore.Node.Routing;
 
-/// <summary>The receiver of the replies of <see cref="PendingJob"/>s.</summary>
+/// <summary>The receiver of the replies of jobs.</summary>
 internal interface IJobReceiver
 {
     /// <summary>Takes the reply of a job, or the exception of a bug.</summary>

@@ -5,7 +5,6 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Node.Jobs;
-using Toystore.Node.Rounds;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Running;

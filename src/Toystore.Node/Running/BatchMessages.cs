@@ -58,7 +58,7 @@ internal abstract record BatchAnswer
     {
         if (reply is not PeerReply.OfLog(var bytes))
         {
-            return LeaderSearch.IsNotTaken(reply) ? NotTaken.Instance : Interrupted.Instance;
+            return FailedCalls.IsNotTaken(reply) ? NotTaken.Instance : Interrupted.Instance;
         }
 
         var from = new ByteReader(bytes);

@@ -66,7 +66,7 @@ internal sealed class BatchService(
         }
 
         var digests = mayUseDigests ? _scripts.Choose(new NodeId(named.Term.Nonce), jobs) : null;
-        var encoded = jobs.Length == 0 ? default : JobCodec.Encode(new JobBatch(jobs, IsToFallback: false) { IsShared = true }, digests);
+        var encoded = jobs.Length == 0 ? default : JobCodec.Encode(jobs, digests);
         var bytes = new ArrayBufferWriter<byte>(encoded.Length + 96);
         var to = new ByteWriter(bytes);
         to.U8(Direct);
@@ -100,7 +100,7 @@ internal sealed class BatchService(
         var jobs =
             from.HasFailed ? null
             : from.IsAtEnd ? []
-            : JobCodec.DecodeJobs(from.Rest(), _scripts)?.Jobs;
+            : JobCodec.DecodeJobs(from.Rest(), _scripts);
         return (jobs is null ? BatchAnswer.NotTaken.Instance : await RunAsync(named, jobs, deadline)).ToReply();
     }
 

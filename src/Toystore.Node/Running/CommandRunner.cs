@@ -2,9 +2,9 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Blocking;
+using Toystore.Node.Cluster;
 using Toystore.Node.Jobs;
 using Toystore.Node.Logs;
-using Toystore.Node.Rounds;
 using Toystore.Node.Runtime;
 using Toystore.Tasks;
 
@@ -20,7 +20,8 @@ internal sealed class CommandRunner(
     LongRuns longRuns,
     WriteBehind behind,
     KeyWaiters waiters,
-    JobQueriesServices queries,
+    JobQueries queries,
+    NodeLimits limits,
     long openBytesMax,
     NodeRandom random,
     TimeProvider time
@@ -274,7 +275,7 @@ internal sealed class CommandRunner(
             }
 
             await Task.Yield();
-            return await new JobQueries(queries, job, Deadline.After(queries.Limits.Timeout, time), state).RunAsync(query);
+            return await queries.RunAsync(job, query, state, Deadline.After(limits.Timeout, time));
         }
         finally
         {

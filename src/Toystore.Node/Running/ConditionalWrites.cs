@@ -6,7 +6,6 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
-using Toystore.Node.Rounds;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Running;

@@ -5,7 +5,6 @@ using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Collections;
 using Toystore.Node.Copies;
-using Toystore.Node.Rounds;
 
 namespace Toystore.Node.Running;
 

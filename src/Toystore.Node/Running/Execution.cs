@@ -3,7 +3,6 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Jobs;
-using Toystore.Node.Rounds;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Running;

@@ -3,7 +3,6 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Collections;
-using Toystore.Node.Rounds;
 
 namespace Toystore.Node.Running;
 
@@ -73,9 +72,10 @@ internal sealed class HotKey(Key key)
     /// <summary>Returns the loaded key as commands find it.</summary>
     public StoredKey Open(UnixTime now)
     {
+        var reading = new KeyReading(Record, Certainty.Strict);
         if (HeadAt(now) is not { } head)
         {
-            return KeyOpener.StringOf(Key, Record, now);
+            return StoredKey.OfString(Key, reading, now);
         }
 
         var cached = head.HasRecords ? Elements : null;
@@ -84,7 +84,7 @@ internal sealed class HotKey(Key key)
 
         // Which generations of concurrent heads show depends on the time.
         var collection = cached?.Collection ?? (Record.Siblings.Length > 1 ? head.Unpack(Record) : _packed ??= head.Unpack(Record));
-        return KeyOpener.CollectionOf(Key, Record, head, collection, cached, now);
+        return StoredKey.OfCollection(Key, reading, head, collection, cached, now);
     }
 }
 

@@ -70,7 +70,7 @@ internal sealed class KeyLoader(
         if (!hot.HasRecord)
         {
             hot.State = HotKeyState.Loading;
-            var lane = WorkWindow.LaneOf(cluster.Now, hot.Slot);
+            var lane = cluster.Now.LaneOf(hot.Slot);
             (CollectionsMarshal.GetValueRefOrAddDefault(_wanted, lane, out _) ??= []).Add(hot);
         }
 

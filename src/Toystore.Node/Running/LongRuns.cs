@@ -2,7 +2,6 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Jobs;
 using Toystore.Node.Logs;
-using Toystore.Node.Rounds;
 
 namespace Toystore.Node.Running;
 

@@ -21,7 +21,7 @@ internal sealed class NameLoader(ReplicatedLog log, KnownNames names, HotKeys ke
     {
         if (!names.HasBegun(slot) && !cluster.Now.Whole.Owns(slot))
         {
-            (CollectionsMarshal.GetValueRefOrAddDefault(_wanted, WorkWindow.LaneOf(cluster.Now, slot), out _) ??= []).Add(slot);
+            (CollectionsMarshal.GetValueRefOrAddDefault(_wanted, cluster.Now.LaneOf(slot), out _) ??= []).Add(slot);
         }
     }
 

@@ -54,7 +54,7 @@ internal sealed class OldVotes(
                     votes.Add((record.Key.Slot, new SlotVote(dropped, Number: 0, Open: null)));
                     break;
                 case VoteRecords.Content.Votes(var cast):
-                    votes.AddRange(cast.Select(static each => (each.Slot, each.Vote)));
+                    votes.AddRange(cast);
                     break;
                 case null:
                     vouched = new SlotSet(); // a damaged record may have had the votes of any slot

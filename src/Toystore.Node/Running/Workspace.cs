@@ -2,7 +2,6 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Versions;
 using Toystore.Node.Jobs;
-using Toystore.Node.Rounds;
 
 namespace Toystore.Node.Running;
 
@@ -12,6 +11,8 @@ namespace Toystore.Node.Running;
 /// </summary>
 internal sealed class Workspace
 {
+    private static readonly TimeSpan ExpiryNoticeTime = TimeSpan.FromSeconds(5); // until watchers have heard of an expiry
+
     private readonly HotKeys _hot;
     private readonly KeyLoader _loader;
     private readonly EffectPlanner _planner;
@@ -127,7 +128,7 @@ internal sealed class Workspace
         foreach (var (key, _) in footprint is null ? [] : plan.Changed)
         {
             var stored = (StoredKey)keys.IfOpen(key)!;
-            var mayHideExpiry = FootprintWrites.HasJustExpired(stored, keys.Now);
+            var mayHideExpiry = MayHideExpiry(stored, keys.Now);
             footprint!.Changed[key] = mayHideExpiry ? null : new SoleWrite(stored.Record.Digest, _hot.Find(key)!.Record.Digest);
         }
 
@@ -135,5 +136,12 @@ internal sealed class Workspace
         {
             _announcer.Announce(plan.Events, plan.Messages);
         }
+    }
+
+    // True if the write of a key may hide the expiry of its value, or of some fields.
+    private static bool MayHideExpiry(StoredKey key, DateTimeOffset now)
+    {
+        var end = key.Record.LastWrite?.ExpiresAt;
+        return key.Found.Collection is { ExpiredCount: > 0 } || (end <= UnixTime.From(now) && end > UnixTime.From(now - ExpiryNoticeTime));
     }
 }

@@ -17,7 +17,7 @@ namespace Toystore.Server.Resp;
 /// </remarks>
 internal sealed class ReplyQueue(RespSession session, Connections connections, IncomingRequests incoming, ReplyOutput output)
 {
-    private const int UnderwayMax = OutgoingBatch.JobsAtMost; // so that one connection can fill a batch
+    private const int UnderwayMax = 256; // so that one connection can fill a batch
 
     private readonly Channel<PendingReply> _pending = Channel.CreateBounded<PendingReply>(
         new BoundedChannelOptions(UnderwayMax) { SingleReader = true }

@@ -67,60 +67,41 @@ internal abstract partial record PeerRequest
         internal static PeerRequest Parse(ref ByteReader from) => new ScanElements(from.Key(), from.Bytes(), !from.IsAtEnd && from.Bool());
     }
 
-    /// <summary>
-    /// Asks the receiver to run commands on the keys of a slot, for the sender's clients. Answered by <see cref="PeerReply.Ran"/>, or by
-    /// <see cref="PeerReply.Refused"/> if the receiver's store takes no writes.
-    /// </summary>
-    public sealed record RunJobs(Slot Slot, ReadOnlyMemory<byte> Jobs) : PeerRequest
+    /// <summary>Asks the receiver to run an operation without the log. Answered by <see cref="PeerReply.Merged"/>.</summary>
+    /// <param name="Slot">The slot in which it writes.</param>
+    /// <param name="Operation">The operation.</param>
+    /// <param name="IsInRegion">True to use the owners in the receiver's region, instead of the voters.</param>
+    /// <param name="AcceptsStale">True to answer a read even without a quorum, and to say so.</param>
+    public sealed record Merge(Slot Slot, ReadOnlyMemory<byte> Operation, bool IsInRegion, bool AcceptsStale) : PeerRequest
     {
-        /// <summary>True if the receiver is to answer reads from its own copy when it cannot get a quorum, and to say so.</summary>
-        public bool AcceptsStale { get; init; }
+        internal override FrameType Type => FrameType.Merge;
 
-        internal override FrameType Type => FrameType.RunJobs;
-
-        internal override long PayloadBound => Jobs.Length + 1;
+        internal override long PayloadBound => Operation.Length + 2;
 
         internal override string SpanName => "coordinate.commands";
 
         internal override void Write(FrameWriter to)
         {
             to.U16(Slot.Index);
-            to.Bytes(Jobs.Span);
-            if (AcceptsStale)
-            {
-                to.Bool(true);
-            }
+            to.Bytes(Operation.Span);
+            to.Bool(IsInRegion);
+            to.Bool(AcceptsStale);
         }
 
-        internal static PeerRequest Parse(ref ByteReader from)
-        {
-            var jobs = new RunJobs(from.Slot(), from.Bytes()) { AcceptsStale = !from.IsAtEnd };
-            from.Require(!jobs.AcceptsStale || from.Bool());
-            return jobs;
-        }
+        internal static PeerRequest Parse(ref ByteReader from) => new Merge(from.Slot(), from.Bytes(), from.Bool(), from.Bool());
     }
 }
 
 /// <content>The reply about collections.</content>
 internal abstract partial record PeerReply
 {
-    /// <summary>The replies of the first jobs of a <see cref="PeerRequest.RunJobs"/>. The remaining jobs have not run.</summary>
-    public sealed record Ran(ReadOnlyMemory<byte> Replies) : PeerReply
+    /// <summary>The reply of the operation of a <see cref="PeerRequest.Merge"/>.</summary>
+    public sealed record Merged(ReadOnlyMemory<byte> Reply) : PeerReply
     {
-        /// <summary>The time that the leader has spent on the jobs; null if it was short.</summary>
-        public BatchTimes? Times { get; init; }
+        internal override FrameType Type => FrameType.Merged;
 
-        internal override FrameType Type => FrameType.Ran;
+        internal override long PayloadBound => Reply.Length;
 
-        internal override long PayloadBound => Replies.Length + (Times?.PayloadBound ?? 0);
-
-        internal override void Write(FrameWriter to)
-        {
-            to.Bytes(Replies.Span);
-            Times?.Write(to);
-        }
-
-        internal static PeerReply Parse(ref ByteReader from) =>
-            new Ran(from.Bytes()) { Times = from.IsAtEnd ? null : BatchTimes.Parse(ref from) };
+        internal override void Write(FrameWriter to) => to.Bytes(Reply.Span);
     }
 }

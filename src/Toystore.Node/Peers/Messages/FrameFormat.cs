@@ -162,20 +162,14 @@ internal enum FrameType : byte
     /// <summary><see cref="PeerRequest.ScanElements"/>.</summary>
     ScanElements = 27,
 
-    /// <summary><see cref="PeerRequest.RunJobs"/>.</summary>
-    RunJobs = 28,
+    /// <summary><see cref="PeerRequest.Merge"/>.</summary>
+    Merge = 28,
 
     /// <summary><see cref="PeerRequest.AskAccess"/>.</summary>
     AskAccess = 29,
 
     /// <summary><see cref="PeerRequest.ScanSlots"/>.</summary>
     ScanSlots = 30,
-
-    /// <summary><see cref="PeerRequest.Votes"/>.</summary>
-    AskVotes = 31,
-
-    /// <summary><see cref="PeerRequest.ToLeader"/>.</summary>
-    ToLeader = 32,
 
     /// <summary><see cref="PeerRequest.Scripts"/>.</summary>
     AskScripts = 33,
@@ -303,20 +297,14 @@ internal enum FrameType : byte
     /// <summary><see cref="PeerReply.Channels"/>.</summary>
     Channels = 91,
 
-    /// <summary><see cref="PeerReply.Ran"/>.</summary>
-    Ran = 92,
+    /// <summary><see cref="PeerReply.Merged"/>.</summary>
+    Merged = 92,
 
     /// <summary><see cref="PeerReply.Access"/>.</summary>
     TellAccess = 93,
 
     /// <summary><see cref="PeerReply.Slots"/>.</summary>
     Slots = 94,
-
-    /// <summary><see cref="PeerReply.Votes"/>.</summary>
-    TellVotes = 95,
-
-    /// <summary><see cref="PeerReply.Redirected"/>.</summary>
-    Redirected = 96,
 
     /// <summary><see cref="PeerReply.Scripts"/>.</summary>
     TellScripts = 97,

@@ -48,13 +48,11 @@ internal static class MessageTable
         new(FrameType.Withdraw, PeerRequest.Withdraw.Parse),
         new(FrameType.StoreTogether, PeerRequest.StoreTogether.Parse) { KeepsBytes = true },
         new(FrameType.ScanElements, PeerRequest.ScanElements.Parse),
-        new(FrameType.RunJobs, PeerRequest.RunJobs.Parse) { KeepsBytes = true },
+        new(FrameType.Merge, PeerRequest.Merge.Parse) { KeepsBytes = true },
         new(FrameType.AskAccess, PeerRequest.AskAccess.Parse),
         new(FrameType.ScanSlots, PeerRequest.ScanSlots.Parse) { KeepsBytes = true },
         new(FrameType.OfCut, PeerRequest.OfCut.Parse) { KeepsBytes = true },
-        new(FrameType.HoldKey, PeerRequest.HoldKey.Parse),
-        new(FrameType.AskVotes, PeerRequest.Votes.Parse) { KeepsBytes = true },
-        new(FrameType.ToLeader, PeerRequest.ToLeader.Parse) { KeepsBytes = true }
+        new(FrameType.HoldKey, PeerRequest.HoldKey.Parse)
     );
 
     private static readonly Row<PeerReply>?[] Replies = ByType<PeerReply>(
@@ -93,11 +91,9 @@ internal static class MessageTable
         new(FrameType.TellInsight, Opaque<PeerReply>(bytes => new PeerReply.Insight(bytes))) { KeepsBytes = true },
         new(FrameType.OfLog, Opaque<PeerReply>(bytes => new PeerReply.OfLog(bytes))) { KeepsBytes = true },
         new(FrameType.TellScripts, PeerReply.Scripts.Parse),
-        new(FrameType.Ran, PeerReply.Ran.Parse) { KeepsBytes = true },
+        new(FrameType.Merged, Opaque<PeerReply>(bytes => new PeerReply.Merged(bytes))) { KeepsBytes = true },
         new(FrameType.TellAccess, PeerReply.Access.Parse),
-        new(FrameType.Slots, PeerReply.Slots.Parse) { KeepsBytes = true },
-        new(FrameType.TellVotes, PeerReply.Votes.Parse) { KeepsBytes = true },
-        new(FrameType.Redirected, PeerReply.Redirected.Parse)
+        new(FrameType.Slots, PeerReply.Slots.Parse) { KeepsBytes = true }
     );
 
     /// <summary>Returns how requests of this type are read; null for a type that this release does not know.</summary>

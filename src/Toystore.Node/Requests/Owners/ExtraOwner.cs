@@ -11,7 +11,7 @@ namespace Toystore.Node.Requests;
 /// compare its disk with the others (docs/protocols/restarts.md, rules 2 and 4). If one disk has lost a write, the other answers are then
 /// still a quorum.
 /// </summary>
-internal sealed class ExtraOwner(CurrentCluster current, LeaderCalls leaders, TimeProvider time)
+internal sealed class ExtraOwner(CurrentCluster current, Reach reach, TimeProvider time)
 {
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(1); // as for a silent leader
 
@@ -24,36 +24,13 @@ internal sealed class ExtraOwner(CurrentCluster current, LeaderCalls leaders, Ti
         var candidates = default(OwnerSet);
         for (var position = 0; position < owners.Length; position++)
         {
-            if (!answered.Has(position) && leaders.CanReach(owners[position]))
+            if (!answered.Has(position) && reach.IsUp(current.Now, owners[position], Up.Unsuspected))
             {
                 candidates.Add(position);
             }
         }
 
         return candidates;
-    }
-
-    /// <summary>
-    /// Notes that an owner has not answered within the wait. If nothing else has come from it, the next steps do not wait again.
-    /// </summary>
-    public void GiveUp(NodeId owner)
-    {
-        if (owner != current.Now.Self)
-        {
-            leaders.NoteSilent(owner);
-        }
-    }
-
-    /// <summary>Gives up the owners at some positions.</summary>
-    public void GiveUp(ReadOnlySpan<NodeId> owners, OwnerSet late)
-    {
-        for (var position = 0; position < owners.Length; position++)
-        {
-            if (late.Has(position))
-            {
-                GiveUp(owners[position]);
-            }
-        }
     }
 
     /// <summary>Calls an action at the end of a wait that begins now.</summary>

@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Quorum;
+using Toystore.Node.Cluster;
 using Toystore.Node.Peers;
 
 namespace Toystore.Node.Requests;
@@ -8,7 +9,7 @@ namespace Toystore.Node.Requests;
 /// Chooses the owner to ask: of those in the best state, the better of two drawn at random, by latency times load. Always taking the
 /// fastest would send all nodes to the same owner until it is the slowest (Mitzenmacher 2001; C3, NSDI 2015).
 /// </summary>
-internal sealed class PeerChoice(IPeers peers, LeaderCalls leaders, Laggards laggards, NodeRandom random)
+internal sealed class PeerChoice(IPeers peers, CurrentCluster cluster, Laggards laggards, NodeRandom random)
 {
     /// <summary>The owners that lack data, as far as this node knows.</summary>
     public Laggards Laggards => laggards;
@@ -49,12 +50,11 @@ internal sealed class PeerChoice(IPeers peers, LeaderCalls leaders, Laggards lag
     }
 
     // Among owners in the same state, those in this node's region come first.
-    private int RankOf(NodeId owner) => (2 * RankOfState(owner)) + (leaders.IsNear(owner) ? 0 : 1);
+    private int RankOf(NodeId owner) => (2 * RankOfState(owner)) + (cluster.Now.IsNear(owner) ? 0 : 1);
 
     private int RankOfState(NodeId owner) =>
         peers.Health(owner).State switch
         {
-            PeerState.Up when leaders.IsSilent(owner) => 2,
             PeerState.Up or PeerState.Unknown => laggards.Has(owner) ? 1 : 0,
             PeerState.Suspect => 2,
             PeerState.Refusing => 3,

@@ -18,10 +18,8 @@ namespace Toystore.Node.Requests;
 /// A request                   Up           Decided by
 /// joins a batch               Connected    OfBatch
 /// goes to the leader early    Likely       ReachesMajority
-/// shares a leader's batch     Unsuspected  LeaderWithMajority
-/// is left to another leader   Unsuspected  IsCutOffFrom, ReachesAllVoters
-/// is refused at once          CountedOn    TooFew, CanReadStrictly, CanVote
-/// falls back                  Possible     LacksMajority (a plain request), MayHaveMajority (a job)
+/// is refused at once          CountedOn    TooFew, CanReadStrictly
+/// falls back                  Possible     LacksMajority, LacksReaders, LacksWriters
 /// reads stale                 Possible     MayFallBack, AcceptsStale
 /// uses its region             Possible     SkipsVoters, GivesUpVoters
 /// </code>
@@ -29,7 +27,7 @@ namespace Toystore.Node.Requests;
 /// <c>without-majority refuse</c> a Redis request is refused instead of falling back or reading stale
 /// (<see cref="ClusterSnapshot.RefusesWithoutMajority"/>), and an atomic operation always is.
 /// </remarks>
-internal sealed class Reach(CurrentCluster current, IPeers peers, LeaderCalls leaders, ServingState serving, NodeLimits limits)
+internal sealed class Reach(CurrentCluster current, IPeers peers, ServingState serving, NodeLimits limits)
 {
     /// <summary>True if a node is up. A former member never is. This node always is, but a lost disk is evidence against it too.</summary>
     public bool IsUp(ClusterSnapshot cluster, NodeId node, Up meaning) =>
@@ -69,38 +67,6 @@ internal sealed class Reach(CurrentCluster current, IPeers peers, LeaderCalls le
     public bool ReachesMajority(ClusterSnapshot cluster, Slot slot) =>
         CountDown(cluster, slot, Up.Likely) < OwnersNeeded.Witnesses(cluster.Ring.QuorumsOf(slot));
 
-    /// <summary>Returns a slot's leader among the owners reached directly or through a relay; null unless most owners are.</summary>
-    public NodeId? LeaderWithMajority(ClusterSnapshot cluster, Slot slot)
-    {
-        var owners = cluster.Ring.Owners(slot);
-        NodeId? first = null;
-        var reached = 0;
-        foreach (var owner in owners)
-        {
-            if (leaders.CanReach(owner) || leaders.RelayTo(owner) is not null)
-            {
-                first ??= owner;
-                reached++;
-            }
-
-            if (2 * reached > owners.Length)
-            {
-                return first;
-            }
-        }
-
-        return null;
-    }
-
-    /// <summary>
-    /// True if this node can reach neither a node that has reached it, nor a majority of the voters. It must not lead for that node then:
-    /// it could only refuse, and since it answers pings, nobody would pass over it.
-    /// </summary>
-    public bool IsCutOffFrom(NodeId sender) => !leaders.CanReach(sender) && !ReachesMostVoters(current.Now);
-
-    /// <summary>True if all members that may vote are likely to answer.</summary>
-    public bool ReachesAllVoters() => VotingMembers(current.Now).Select(static member => member.Id).All(leaders.CanReach);
-
     /// <summary>Returns the outcome of a write for which too few members can be counted on; null if there are enough.</summary>
     public WriteOutcome.NotDone? TooFew(ClusterSnapshot cluster, Slot slot, OwnersNeeded needed, bool sloppy)
     {
@@ -125,53 +91,9 @@ internal sealed class Reach(CurrentCluster current, IPeers peers, LeaderCalls le
         return Missing(cluster, slot, needed, Up.CountedOn) == 0;
     }
 
-    /// <summary>True if enough owners of a slot for both its promises and its votes can be counted on.</summary>
-    public bool CanVote(ClusterSnapshot cluster, Slot slot)
-    {
-        var promises = OwnersNeeded.Promises(cluster, slot);
-        var votes = OwnersNeeded.Votes(cluster, slot);
-        return Missing(cluster, slot, votes, Up.CountedOn) == 0
-            && (promises == votes || Missing(cluster, slot, promises, Up.CountedOn) == 0);
-    }
-
-    /// <summary>True if the owners at some positions are a quorum for both the promises and the votes of a slot.</summary>
-    public static bool CanVote(ClusterSnapshot cluster, Slot slot, OwnerSet owners) =>
-        OwnersNeeded.Votes(cluster, slot).Missing(owners) == 0 && OwnersNeeded.Promises(cluster, slot).Missing(owners) == 0;
-
-    /// <summary>True if a slot's owners would still have a quorum for voting without the given members.</summary>
-    public static bool CanVoteWithout(ClusterSnapshot cluster, Slot slot, List<NodeId> missing)
-    {
-        var others = default(OwnerSet);
-        var owners = cluster.Ring.AllOwners(slot);
-        for (var position = 0; position < owners.Length; position++)
-        {
-            if (cluster.IsMember(owners[position]) && !missing.Contains(owners[position]))
-            {
-                others.Add(position);
-            }
-        }
-
-        return CanVote(cluster, slot, others);
-    }
-
     /// <summary>True if so many owners of a slot are out of reach that a plain request cannot be ordered, and falls back.</summary>
     public bool LacksMajority(ClusterSnapshot cluster, Slot slot) =>
         CountOutOfReach(cluster, slot) >= OwnersNeeded.Witnesses(cluster.Ring.QuorumsOf(slot));
-
-    /// <summary>
-    /// True unless there is evidence against most owners, without which no job falls back. <paramref name="unable"/>: the owners that have
-    /// said that they cannot help. The others may only be slow, overloaded or on another topology.
-    /// </summary>
-    public bool MayHaveMajority(ClusterSnapshot cluster, Slot slot, NodeId[] unable)
-    {
-        var able = 0;
-        foreach (var owner in cluster.Ring.Owners(slot))
-        {
-            able += unable.Contains(owner) || IsOutOfReach(cluster, owner) ? 0 : 1;
-        }
-
-        return able > cluster.Ring.Owners(slot).Length / 2;
-    }
 
     /// <summary>True if fewer than <paramref name="needed"/> of the owners that answer a slot's reads may be within reach.</summary>
     public bool LacksReaders(ClusterSnapshot cluster, Slot slot, int needed) =>
@@ -263,15 +185,6 @@ internal sealed class Reach(CurrentCluster current, IPeers peers, LeaderCalls le
 
         return count;
     }
-
-    // All voting regions have the same number of a slot's voters. A cluster without regions counts as one region.
-    private bool ReachesMostVoters(ClusterSnapshot cluster)
-    {
-        var regions = VotingMembers(cluster).GroupBy(static member => member.Region).ToList();
-        return 2 * regions.Count(region => 2 * region.Count(member => leaders.CanReach(member.Id)) > region.Count()) > regions.Count;
-    }
-
-    private static IEnumerable<Member> VotingMembers(ClusterSnapshot cluster) => cluster.Topology.Members.ToArray().Where(cluster.MayVote);
 
     /// <summary>The reach of one batch of plain requests, which looks at each link only once. Not thread-safe.</summary>
     internal sealed class OfBatch(IPeers peers)

@@ -11,7 +11,7 @@ internal enum Up : byte
     /// <summary>Nothing speaks against the peer, although it may not have been asked yet.</summary>
     Likely,
 
-    /// <summary>The peer is neither suspect nor refusing. <see cref="LeaderCalls.CanReach"/> adds its own watch for silence.</summary>
+    /// <summary>The peer is neither suspect nor refusing.</summary>
     Unsuspected,
 
     /// <summary>The peer is worth a request's timeout. A suspect is, unless both its link and membership find it silent.</summary>

@@ -31,7 +31,7 @@ internal sealed partial class Commit(CommitServices services, ClusterSnapshot cl
 
     /// <summary>Adds a set, before <see cref="Run"/>.</summary>
     public void Add(WriteSet set, ICommitListener listener) =>
-        _open.Add(new Entry(set, listener, OwnersNeeded.Of(cluster, set.Slot, set.Options.W, set.IsAtomic)));
+        _open.Add(new Entry(set, listener, OwnersNeeded.Of(cluster, set.Slot, set.Options.W)));
 
     /// <summary>Begins to store all sets.</summary>
     public void Run()
@@ -56,7 +56,7 @@ internal sealed partial class Commit(CommitServices services, ClusterSnapshot cl
         try
         {
             var set = entry.Set;
-            if (services.Reach.TooFew(cluster, set.Slot, entry.Needed, sloppy: !set.IsAtomic) is { } refused)
+            if (services.Reach.TooFew(cluster, set.Slot, entry.Needed, sloppy: true) is { } refused)
             {
                 entry.End(refused);
                 return false;

@@ -18,7 +18,6 @@ namespace Toystore.Node.Requests;
 internal sealed partial class WriteCoordinator(
     NodeCounters counters,
     Replica replica,
-    LeaderFitness fitness,
     Reach reach,
     TopologyLearner learner,
     QuorumReader reader,
@@ -65,10 +64,6 @@ internal sealed partial class WriteCoordinator(
         var isLastWrite = policy == ConflictPolicy.LastWriteWins && (keyPolicy != ConflictPolicy.Replace || options.Context is null);
         var replaces = isLastWrite ? keyPolicy == ConflictPolicy.Replace : policy == ConflictPolicy.Replace && options.Context is null;
         var order = isLastWrite && PlainOrder.AppliesTo(cluster, slot, key) ? options.Order : WriteOrder.None;
-        if (order != WriteOrder.None && options.W is null && fitness.MustWriteAtLeader(slot))
-        {
-            return Refusals.Held;
-        }
 
         var needed = OwnersNeeded.Of(cluster, slot, options.W);
         var quorums = cluster.Ring.QuorumsOf(slot);

@@ -20,7 +20,6 @@ namespace Toystore.Node.Requests;
 /// </remarks>
 internal sealed class WriteSpreader(
     RecentWaits? waits,
-    IPeers peers,
     Replica replica,
     HintStore hintStore,
     MissedCopies hints,
@@ -181,12 +180,9 @@ internal sealed class WriteSpreader(
             set.Options,
             needed,
             quorums,
-            Sloppy: !set.IsAtomic,
+            Sloppy: true,
             set.Deadline
-        )
-        {
-            IsAtomic = set.IsAtomic,
-        };
+        );
         return SpreadAsync(request, write, before, dot => set.Dots[index] = dot);
     }
 
@@ -281,15 +277,9 @@ internal sealed class WriteSpreader(
         return written.Higher != default && CanRemint(request, begun) ? Remint.AboveLastWrite : Remint.Impossible;
     }
 
-    // A second mint replaces the first, so this node must still write in the same place: as an owner, or as a stand-in. For a write that
-    // depends on the value, the owner that decides on it must not have changed either.
+    // A second mint replaces the first, so this node must still write in the same place: as an owner, or as a stand-in.
     private bool CanRemint(in CoordinatedWrite request, ClusterSnapshot begun)
     {
-        if (request.IsAtomic && !ReferenceEquals(request.Cluster, begun))
-        {
-            return false;
-        }
-
         var wasOwner = begun.PositionOfSelf(request.Slot) >= 0;
         return wasOwner ? request.Cluster.Owns(request.Slot) : !request.Cluster.Whole.Owns(request.Slot) && OwnerToStandInFor(request) >= 0;
     }
@@ -309,14 +299,13 @@ internal sealed class WriteSpreader(
             written.State != WriteState.Done
             && written.Newer.IsThere
             && await learner.LearnAsync(written.Newer, request.Deadline) is { } newer
-            && await MayGoOnAsync(request, store, newer)
         )
         {
             newer = request.Cluster.ContinueIn(newer, request.Key);
             request = request with
             {
                 Cluster = newer,
-                Needed = OwnersNeeded.Of(newer, request.Slot, request.Options.W, isStrict: request.IsAtomic),
+                Needed = OwnersNeeded.Of(newer, request.Slot, request.Options.W),
             };
             var quorumCall = Begin(request, store);
             var self = newer.PositionOfSelf(request.Slot);
@@ -334,37 +323,6 @@ internal sealed class WriteSpreader(
         return (request, written);
     }
 
-    // True if a write may continue under a newer topology. An atomic write was computed by the leader of its slot, and the newer topology
-    // may have another leader. The new leader accepts the write only if the write has seen all that the new leader has written meanwhile.
-    // The new leader's later writes then build on it.
-    private async ValueTask<bool> MayGoOnAsync(CoordinatedWrite request, PeerRequest.Store store, ClusterSnapshot newer)
-    {
-        if (!request.IsAtomic)
-        {
-            return true;
-        }
-
-        var slot = request.Slot;
-        var old = request.Cluster;
-        if (
-            Leadership.UsualLeader(old, slot) != old.Self
-            || newer.Epoch.Lineage != old.Epoch.Lineage
-            || newer.Topology.SinceOf(slot) != old.Epoch.Number + 1
-        )
-        {
-            return false; // other owners may have decided meanwhile, which this node would not know
-        }
-
-        if (Leadership.UsualLeader(newer, slot) is not { } leader)
-        {
-            return false;
-        }
-
-        return leader == newer.Self
-            || await peers.CallAsync(leader, newer.EpochOf(slot), store with { IsNext = true }, request.Deadline, CancellationToken.None)
-                is PeerReply.Stored;
-    }
-
     private QuorumWriteCall Begin(CoordinatedWrite request, PeerRequest.Store store) =>
         new(
             quorumWriteCallServices,
@@ -375,7 +333,6 @@ internal sealed class WriteSpreader(
             request.Sloppy ? MissedCopy.StandIn : MissedCopy.Keep
         )
         {
-            GoesOn = !request.IsAtomic,
             Ordered = request.Ordered,
         };
 

@@ -228,7 +228,6 @@ internal sealed class LastWriteQuestion(LastWriteQuestionServices services, Clus
                 return;
             }
 
-            services.ExtraOwner.GiveUp(cluster.Ring.Owners(_slot), ExtraOwners);
             _isOver = true;
         }
 

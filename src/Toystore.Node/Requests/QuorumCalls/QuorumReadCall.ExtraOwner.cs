@@ -53,7 +53,6 @@ internal sealed partial class QuorumReadCall
                 return;
             }
 
-            _services.ExtraOwner.GiveUp(_cluster.Ring.Owners(_slot), ExtraOwners());
             _hasWaited = true;
         }
 
