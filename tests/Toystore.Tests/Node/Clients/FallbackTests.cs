@@ -114,7 +114,7 @@ public sealed class FallbackTests
             async (cluster, key, _) =>
             {
                 cluster.Part(0, 1);
-                cluster.Link(0, 1).Rule = static request => request is PeerRequest.RunJobs ? Passage.BreakAfter : Passage.Deliver;
+                cluster.Link(0, 1).Rule = static request => request is PeerRequest.Merge ? Passage.BreakAfter : Passage.Deliver;
                 Assert.Equal("UNKNOWN", await cluster.CallAsync(0, $"rpush {key} a"));
                 cluster.Heal();
                 await cluster.PassAsync(20_000);

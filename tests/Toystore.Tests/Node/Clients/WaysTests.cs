@@ -139,7 +139,8 @@ public sealed class WaysTests
             var item = new string('x', 1 << 20);
             var request = Words.Of((string[])["rpush", "q", .. Enumerable.Repeat(item, (JobCodec.BytesMax >> 20) + 1)]).Kept();
             var (reply, took) = await cluster.TimeAsync(() => cluster.Nodes[1].Engine.Commands.RunAsync(request).AsTask());
-            Assert.Equal((JobQueue.TooLarge, 0), (reply, took));
+            Assert.Contains("at most 100 MiB", Assert.IsType<Reply.Error>(reply).Text);
+            Assert.Equal(0, took);
         });
 
     [Fact]

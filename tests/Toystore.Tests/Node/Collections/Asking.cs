@@ -19,15 +19,13 @@ internal static class Asking
     public static async Task<string> ExecAsync(this TestCluster cluster, int node, params string[] requests) =>
         Text(await cluster.Nodes[node].Engine.Commands.RunAsync(new Job([.. requests.Select(WordsOf)]) { IsTransaction = true }));
 
-    /// <summary>Returns the number of records on a node's disk, with tombstones and without receipts.</summary>
+    /// <summary>Returns the number of records on a node's disk, with tombstones .</summary>
     public static async Task<int> RecordsAsync(this TestCluster cluster, int node) =>
-        (await cluster.Nodes[node].Store.Kept.NamesAsync(default, default, int.MaxValue, CancellationToken.None))!.Count(static name =>
-            !Receipt.IsKey(Key.From(name.Span.ToArray()))
-        );
+        (await cluster.Nodes[node].Store.Kept.NamesAsync(default, default, int.MaxValue, CancellationToken.None))!.Count;
 
     /// <summary>Returns the records of elements in a batch.</summary>
     public static int Elements(this StoreBatch batch) =>
-        batch.Changes.ToArray().Count(static change => ElementKeys.Has(change.Key.Key.Span) && !Receipt.IsKey(change.Key.Key));
+        batch.Changes.ToArray().Count(static change => ElementKeys.Has(change.Key.Key.Span) );
 
     /// <summary>Returns the keys whose digests a message asks for.</summary>
     public static IEnumerable<Key> Digests(this PeerRequest request) =>

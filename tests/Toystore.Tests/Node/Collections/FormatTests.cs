@@ -109,26 +109,25 @@ public sealed class FormatTests
     [Fact]
     public void Jobs_are_decoded_as_they_were_encoded()
     {
-        var bytes = JobCodec.Encode(new JobBatch([Sample], IsToFallback: true) { IsLastResort = true });
+        var bytes = JobCodec.Encode([Sample]);
         var batch = JobCodec.DecodeJobs(bytes)!;
         Assert.Equal(
-            (true, true, ("k", -5)),
-            (batch.IsToFallback, batch.Jobs[0].IsTransaction, (batch.Jobs[0].Watched[0].Key.ToString(), batch.Jobs[0].Watched[0].Version))
+            (true, ("k", -5)),
+            ( batch[0].IsTransaction, (batch[0].Watched[0].Key.ToString(), batch[0].Watched[0].Version))
         );
-        Assert.True(batch.IsLastResort);
         Assert.Equal(bytes.ToArray(), JobCodec.Encode(batch).ToArray());
     }
 
     [Fact]
     public void Damaged_jobs_are_refused_or_are_jobs_that_can_run()
     {
-        var whole = JobCodec.Encode(new JobBatch([Sample], IsToFallback: false)).ToArray();
+        var whole = JobCodec.Encode([Sample]).ToArray();
         Assert.All(Enumerable.Range(0, whole.Length), length => Assert.Null(JobCodec.DecodeJobs(whole.AsMemory(0, length))));
         Gen.Select(Gen.Int[0, whole.Length - 1], Gen.Byte)
             .Sample(
                 (at, value) =>
                     JobCodec.DecodeJobs((byte[])[.. whole[..at], value, .. whole[(at + 1)..]]) is not { } batch
-                    || batch.Jobs.All(job => job.Commands.All(request => Job.CommandOf(request).Takes(request.Count))),
+                    || batch.All(job => job.Commands.All(request => Job.CommandOf(request).Takes(request.Count))),
                 iter: 5000
             );
     }

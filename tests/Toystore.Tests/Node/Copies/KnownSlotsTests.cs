@@ -132,24 +132,6 @@ public sealed class KnownSlotsTests
                 Assert.Equal(StoreWrite.Done, await (await replica.MergeAsync(K, value, Durability.Fsync, completes: false)).Stored);
         });
 
-    [Fact]
-    public void A_restarted_refill_discards_running_exchanges_for_its_own_slots_only() =>
-        Run(async known =>
-        {
-            var both = new SlotSet([Slot.Of(K), Slot.Of("other")]);
-            await known.LoseAsync(both, "a test");
-            var before = known.Restarts;
-            known.NoteChecked(OfK.Copy(), known.Missing, document: 1, refillAgain: OfK.Copy());
-            Assert.Equal([Slot.Of("other")], RefilledByExchangesFrom(before));
-            Assert.Equal([Slot.Of(K)], RefilledByExchangesFrom(known.Restarts));
-
-            Slot[] RefilledByExchangesFrom(int restarts)
-            {
-                known.Merged(new NodeId(2), both, both, both, restarts: restarts);
-                return known.Merged(new NodeId(3), both, both, both, restarts: restarts).Slots.ToArray();
-            }
-        });
-
     private static (SlotSet Slots, IReadOnlyList<Key> Damaged) Merge(KnownSlots known, ulong from) =>
         known.Merged(new NodeId(from), OfK, OfK, OfK);
 

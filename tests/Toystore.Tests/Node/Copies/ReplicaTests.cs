@@ -38,27 +38,6 @@ public sealed class ReplicaTests
         );
 
     [Fact]
-    public void A_draft_skips_the_check_of_its_copy_only_until_another_write_of_the_key_begins() =>
-        Run(
-            async (replica, store, _) =>
-            {
-                var place = StoreKey.Data(K);
-                var write = Put("voted") with { Covers = Coverage.Read };
-                var readAt = replica.WriteCounter;
-                Assert.True(replica.TryDraftUnchanged(place, write, readAt, out var draft));
-                Assert.Equal(["voted"], Texts(draft.Result));
-
-                store.HoldWrites();
-                var plain = await replica.ApplyWriteAsync(K, Put("plain"), Durability.Fsync, new WritePermit());
-                Assert.False(replica.TryDraftUnchanged(place, write, readAt, out draft));
-                Assert.Equal(CopyRefusal.Changed, (await replica.DraftAsync(place, write, isOwned: true)).Refusal);
-                store.ReleaseWrites();
-                await plain.Stored;
-                Assert.False(replica.TryDraftUnchanged(place, write, readAt, out draft));
-            }
-        );
-
-    [Fact]
     public void Each_write_builds_on_the_previous_one_before_that_reaches_the_disk() =>
         Run(
             async (replica, store, _) =>

@@ -35,7 +35,6 @@ public sealed class RegionRefillTests
             Assert.Equal("v", await cluster.ReadAsync(3, "local/k", r: 2));
             await cluster.PutAsync(3, "local/other", "w");
             Assert.Equal(0, cluster.Nodes[3].Engine.Known.LackingCount);
-            Assert.Equal(0, cluster.Nodes[3].Engine.Known.Missing.All.Count);
         });
 
     [Fact]

@@ -70,9 +70,9 @@ public sealed class ScriptDigestTests
     {
         var scripts = new ScriptDigests();
         var leader = new NodeId(1);
-        var batch = new JobBatch([new Job([Words.Of("eval", Push, 1, "list", "a").Kept()])], IsToFallback: false);
-        Assert.Null(scripts.Choose(leader, batch.Jobs));
-        Assert.Null(JobCodec.DecodeJobs(JobCodec.Encode(batch, scripts.Choose(leader, batch.Jobs))));
+        Job[] batch = [new Job([Words.Of("eval", Push, 1, "list", "a").Kept()])];
+        Assert.Null(scripts.Choose(leader, batch));
+        Assert.Null(JobCodec.DecodeJobs(JobCodec.Encode(batch, scripts.Choose(leader, batch))));
     }
 
     [Theory]

@@ -373,7 +373,7 @@ public sealed class MovingSlotTests
         });
 
     private static bool CarriesWrite(PeerRequest request) =>
-        request is PeerRequest.Store or PeerRequest.StorePlain or PeerRequest.Votes { Kind: VoteKind.Propose, Each.Length: > 0 };
+        request is PeerRequest.Store or PeerRequest.StorePlain;
 
     // Returns the outcome of the update that meets the change, and the sum after one more.
     private static async Task<(WriteOutcome Outcome, int Sum)> AddAcrossChangeAsync(

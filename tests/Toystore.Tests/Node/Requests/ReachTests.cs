@@ -96,7 +96,7 @@ public sealed class ReachTests
             Believe(cluster, 0, [1, 2], others);
             var parts = cluster.Nodes[0].Engine.Coordination;
             var inDoubt = new ServingState(static () => true, parts.Clock);
-            var reach = new Reach(parts.Cluster, parts.Peers, parts.Leaders, inDoubt, parts.Limits);
+            var reach = new Reach(parts.Cluster, parts.Peers, inDoubt, parts.Limits);
             var now = parts.Cluster.Now;
             var slot = Slot.Of(Key);
             Assert.Equal(areTooFew, reach.LacksMajority(now, slot));

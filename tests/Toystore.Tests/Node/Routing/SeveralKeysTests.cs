@@ -107,7 +107,7 @@ public sealed class SeveralKeysTests
     [Fact]
     public void A_request_with_too_many_keys_for_one_job_runs_in_parts() => TestCluster.Run(ShapeOf(ordersAll: true), async cluster =>
         {
-            var keys = Enumerable.Range(0, KeyParts.KeysMax + 1).Select(static index => $"{{t}}{index}").Append("other").ToList();
+            var keys = Enumerable.Range(0, 5000 + 1).Select(static index => $"{{t}}{index}").Append("other").ToList();
             var pairs = string.Join(' ', keys.Select(static key => $"{key} first"));
             Assert.Equal(["ERR", "nil"], [await cluster.CallAsync(1, $"mset {pairs} odd"), await cluster.CallAsync(1, "get other")]);
             Assert.Equal("OK", await cluster.CallAsync(1, $"mset {pairs} {{t}}0 last"));

@@ -120,7 +120,7 @@ public sealed class BatchTests
     }
 
     private static Job JobOf(string request, ClientState? client = null) =>
-        new([Asking.WordsOf(request)]) { Client = client ?? new ClientState(), Order = JobOrder.All };
+        new([Asking.WordsOf(request)]) { Client = client ?? new ClientState() };
 
     private static IEnumerable<string> Replies(BatchAnswer answer) => Assert.IsType<BatchAnswer.Ran>(answer).Replies.Select(Asking.Text);
 }

@@ -49,18 +49,6 @@ public sealed class OverloadTests
             Assert.Empty((await Task.WhenAll(writes)).SkipWhile(static outcome => outcome is WriteOutcome.Done));
         });
 
-    [Fact]
-    public void A_call_that_has_waited_through_a_pause_of_the_process_does_not_begin() =>
-        LogWorld.Run(async cluster =>
-        {
-            var window = new WorkWindow(TimeSpan.FromSeconds(2), cluster.Time);
-            var calls = Enumerable.Range(0, WorkWindow.InitialSize + 1).Select(_ => window.EnterAsync(1).AsTask()).ToList();
-            await cluster.PassAsync(5000);
-            window.Leave(await calls[0], hasSucceeded: true);
-            Assert.False((await calls[^1]).IsGranted);
-            Assert.Equal(1, window.Waits);
-        });
-
     [Theory]
     [Slow]
     [InlineData("rpush {t} #", "del {t}", "1", "llen {t}", "0")]

@@ -63,9 +63,6 @@ internal sealed class Link
     /// <summary>Whether the sender hears nothing from the other node, neither here nor through membership.</summary>
     public bool IsSilent { get; set; }
 
-    /// <summary>The time of the first request for votes since the last reply; null if there was none.</summary>
-    public long? UnansweredSince { get; set; }
-
     /// <summary>The version of the peer protocol that the sender believes to speak here.</summary>
     public ushort Version { get; set; } = FrameFormat.VersionMax;
 

@@ -103,7 +103,7 @@ internal static class LogWorld
 
         var from = new ByteReader(bytes[1..]);
         BatchTry.Read(ref from);
-        return from.IsAtEnd ? 0 : JobCodec.DecodeJobs(from.Rest())?.Jobs.Length ?? 1;
+        return from.IsAtEnd ? 0 : JobCodec.DecodeJobs(from.Rest())?.Length ?? 1;
     }
 
     /// <summary>Fails the next batch with operations on a link.</summary>

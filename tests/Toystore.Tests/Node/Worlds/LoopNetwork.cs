@@ -86,7 +86,6 @@ internal sealed class LoopNetwork(LoopFabric fabric, NodeId self) : IPeerNetwork
         {
             IsSilent = link.IsSilent,
             IgnoresPings = link.IsSilent || link.HasRefused,
-            UnansweredSince = link.UnansweredSince,
             Version = link.Version,
         };
     }
@@ -116,11 +115,6 @@ internal sealed class LoopNetwork(LoopFabric fabric, NodeId self) : IPeerNetwork
         if (passage == Passage.Overload)
         {
             return PeerReply.Overloaded.Instance;
-        }
-
-        if (request is PeerRequest.Votes)
-        {
-            link.UnansweredSince ??= fabric.Time.GetTimestamp();
         }
 
         try
@@ -174,7 +168,6 @@ internal sealed class LoopNetwork(LoopFabric fabric, NodeId self) : IPeerNetwork
             await Task.Delay(back(), fabric.Time, CancellationToken.None);
         }
 
-        link.UnansweredSince = null;
         link.HasRefused |= ReferenceEquals(reply, PeerReply.Unreachable.LostDisk);
         return passage == Passage.BreakAfter ? new PeerReply.Lost("connection reset") : reply;
     }
