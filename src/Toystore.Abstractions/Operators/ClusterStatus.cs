@@ -431,7 +431,4 @@ public sealed record KeyPlacement(int Slot, IReadOnlyList<string> Owners, IReadO
 {
     /// <summary>The id of the log's leader; null for a local key, or if the node that was asked reaches no leader.</summary>
     public string? Leader { get; init; }
-
-    /// <summary>Always false.</summary>
-    public bool IsBorrowed { get; init; }
 }

@@ -19,7 +19,7 @@ internal sealed class OperatorParts
     private readonly NodeBasis _basis;
     private readonly CopyParts _copies;
     private readonly HealingParts _healing;
-    private readonly LogView? _log;
+    private readonly LogView _log;
     private readonly MembershipLoop? _membership;
     private readonly IReadOnlyDictionary<string, string> _settings;
     private readonly long _started;
@@ -43,7 +43,7 @@ internal sealed class OperatorParts
         _membership = membership;
         var seams = basis.Seams;
         var cluster = basis.Cluster;
-        _log = jobs.Log is { } log ? new LogView(log.Log, log.Finder, cluster) : null;
+        _log = new LogView(jobs.Log.Log, jobs.Log.Finder, cluster);
         Disk = new DiskWatch(seams.Store, seams.Time);
         _settings = basis.Options.SharedValues(cluster.Now.Topology);
         _started = seams.Time.GetTimestamp();
@@ -57,22 +57,12 @@ internal sealed class OperatorParts
             };
         Memory = new NodeMemory(basis.Self, seams.Events, Samples, seams.Time);
         Keys = membership is null ? null : new ClusterKeys(basis.Self, () => cluster.Now.Topology, membership.Keys);
-        View = new ClusterView(
-            () => cluster.Now,
-            peers,
-            membership,
-            Status,
-            healing.Repairs,
-            jobs.Commands,
-            _log,
-            eviction.Caches,
-            seams.Time
-        );
+        View = new ClusterView(() => cluster.Now, peers, membership, Status, healing.Repairs, _log, eviction.Caches, seams.Time);
         Inspection = new ClusterInspection(() => cluster.Now, copies.Replica, Memory, peers, requests.Router.Ways, seams.Time);
         if (seams.Meter is { } meter)
         {
             StoreMetrics.Publish(meter, seams.Store, () => Disk.IsSlow);
-            _log?.Publish(meter);
+            _log.Publish(meter);
             HintMetrics.Publish(meter, copies.Hints, basis.Counters, seams.Time);
             _lags.Publish(meter);
             MoveMetrics.Publish(meter, () => cluster.Now.Topology);
@@ -143,7 +133,7 @@ internal sealed class OperatorParts
         var hints = _copies.Hints;
         var clients = seams.CountClients();
         var status = BaseStatus(seams, _basis.Options, _started, counters, () => _healing.Repairer.Problem ?? WhyNoWrites);
-        return (_log?.AddTo(status) ?? status) with
+        return _log.AddTo(status) with
         {
             SlowWriteSeconds = Disk.SlowestWrite.TotalSeconds,
             HasSlowDisk = Disk.IsSlow,

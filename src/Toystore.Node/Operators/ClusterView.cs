@@ -7,7 +7,6 @@ using Toystore.Node.Healing;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Routing;
 
 namespace Toystore.Node.Operators;
 
@@ -18,8 +17,7 @@ internal sealed class ClusterView(
     MembershipLoop? membership,
     Func<NodeStatus> self,
     RepairOrders repairs,
-    CommandRouter commands,
-    LogView? log,
+    LogView log,
     MarkedCaches caches,
     TimeProvider time
 ) : IClusterView
@@ -33,7 +31,7 @@ internal sealed class ClusterView(
     private volatile RangesOfRing? _ranges; // clients ask for the ring far more often than it changes
 
     /// <inheritdoc cref="LogView"/>
-    public LogView Log => log!;
+    public LogView Log => log;
 
     /// <inheritdoc/>
     public async ValueTask<ClusterStatus> StatusAsync(CancellationToken cancellationToken = default)
@@ -161,11 +159,8 @@ internal sealed class ClusterView(
             standIns.Add(node.ToString());
         }
 
-        var leader =
-            snapshot.IsLocal(key.Span) || snapshot.AwaitsRaise || snapshot.IsInheriting
-                ? null
-                : await commands.FindLeaderAsync(slot).WaitAsync(cancellationToken);
-        return new KeyPlacement(slot.Index, Names(snapshot.Ring.Owners(slot)), standIns) { Leader = leader?.Node.ToString() };
+        var leader = snapshot.IsLocal(key.Span) ? null : log.OwnLeader ?? (await StatusAsync(cancellationToken)).Log?.Leader;
+        return new KeyPlacement(slot.Index, Names(snapshot.Ring.Owners(slot)), standIns) { Leader = leader };
     }
 
     private async ValueTask<RepairReport> RepairAsync(int? number, bool begins, CancellationToken cancellationToken)

@@ -14,6 +14,9 @@ internal sealed class LogView(ReplicatedLog log, LeaderFinder finder, CurrentClu
     /// <inheritdoc cref="LeaderFinder.IsSilent"/>
     public bool IsLeaderSilent => finder.IsSilent;
 
+    /// <inheritdoc cref="NodeStatus.Leader"/>
+    public string? OwnLeader => log.Tenure is not null && !log.IsLeading ? null : log.Leader?.Node.ToString();
+
     private Tenure? Tenure => log.Tenure as Tenure;
 
     /// <summary>Returns the state of the log according to the members that have answered.</summary>
@@ -45,7 +48,7 @@ internal sealed class LogView(ReplicatedLog log, LeaderFinder finder, CurrentClu
 
         return status with
         {
-            Leader = log.Tenure is not null && !log.IsLeading ? null : log.Leader?.Node.ToString(),
+            Leader = OwnLeader,
             CannotVote = log.Readiness != Readiness.Ready,
             LaggingOwners = Tenure?.LaggingOwners is [_, ..] owners ? NamesOf(owners) : null,
         };

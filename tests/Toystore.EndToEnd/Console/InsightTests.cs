@@ -27,7 +27,7 @@ public sealed class InsightTests : RealProcessTests
             var slow = (await GetAsync(node, "slow"))["commands"]!.AsArray();
             Assert.Equal($"eval {Slow} <i>reports", $"{slow[0]!["command"]} {slow[0]!["key"]} {slow[0]!["client"]!["name"]}");
 
-            // The script was sent to all three nodes, and two of them do not lead its key.
+            // The script was sent to all three nodes, and two of them do not lead.
             Assert.Equal(3, slow.Count(static each => (string?)each!["key"] == Slow && (double)each["spent"]!["run"]! > 0));
             var durations = slow.Select(static each => (double)each!["seconds"]!).ToList();
             Assert.Equal(durations.OrderDescending(), durations);

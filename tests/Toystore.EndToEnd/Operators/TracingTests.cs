@@ -124,7 +124,7 @@ public sealed class TracingTests : RealProcessTests
                 try
                 {
                     using var answer = await http.PutAsync(
-                        new Uri($"http://127.0.0.1:{ports[1]}/v1/keys/k"),
+                        new Uri($"http://127.0.0.1:{ports[1]}/v1/keys/k?w=1"), // the log would store it later, outside its trace
                         new StringContent("value"),
                         Cancel
                     );

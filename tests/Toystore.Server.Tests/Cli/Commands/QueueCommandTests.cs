@@ -145,6 +145,7 @@ public sealed class QueueCommandTests : IAsyncLifetime
     public async Task The_node_reports_the_dead_letters_and_the_age_of_the_oldest_job_without_a_worker()
     {
         await _server.Node.InDatabase(2).CallAsync("ZADD", ["queue:{operated}:leased", 0, "expired in 1970"], Cancel);
+        await _server.Node.ListAsync(cancellationToken: Cancel); // the node finds queues in the copies, which a listing brings up to date
         var values = new Dictionary<string, double>();
         using var listener = new MeterListener();
         listener.InstrumentPublished = static (instrument, its) =>

@@ -50,7 +50,7 @@ public sealed class KeyWalkTests
             var walk = new KeyWalk(cluster[0], default, cluster.Time);
             var seen = new List<Key>();
             await walk.GoOnAsync(seen.AddRange, default);
-            Assert.Contains("owners of slot", walk.Problem, StringComparison.Ordinal);
+            Assert.Contains("cannot be reached", walk.Problem, StringComparison.Ordinal);
             Assert.False(walk.IsComplete);
             await cluster.StartAsync(1);
             await cluster.PassAsync(5000);
