@@ -247,7 +247,7 @@ internal sealed class RocksDbStore : IStore
     /// <inheritdoc/>
     public ValueTask<StoreWrite> WriteAsync(StoreBatch batch, Durability durability, CancellationToken cancellationToken)
     {
-        // Step 5 of a PUT (plain-requests.md): a writer puts all that waits on the disk in one batch.
+        // Step 5 of a PUT (quorum-requests.md): a writer puts all that waits on the disk in one batch.
         var involved = 0U;
         var hangs = false;
         foreach (ref readonly var change in batch.Changes)

@@ -93,7 +93,7 @@ internal struct WriteQuorum
     {
         get
         {
-            // Step 9 of a PUT (plain-requests.md): the answers so far decide.
+            // Step 9 of a PUT (quorum-requests.md): the answers so far decide.
             var holders = Holders;
             if (AreEnough(holders, _first, _neededOfFirst) && AreEnough(holders, _second, _neededOfSecond))
             {

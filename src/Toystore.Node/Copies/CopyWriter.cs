@@ -41,7 +41,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
     protected async ValueTask<LocalWrite> ChangeAsync<TChange>(StoreKey place, TChange change, Durability durability)
         where TChange : struct, ICopyChange
     {
-        // Step 4 of a PUT (plain-requests.md): the new version goes on top of this node's copy.
+        // Step 4 of a PUT (quorum-requests.md): the new version goes on top of this node's copy.
         if (change.IsNew && rules.Marks is { TakesNew: false })
         {
             return LocalWrite.Refused(CopyRefusal.NotHeard);

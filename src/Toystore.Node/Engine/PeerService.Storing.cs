@@ -16,7 +16,7 @@ internal sealed partial class PeerService
 {
     private static readonly PeerReply Stored = new PeerReply.Stored(default(HybridTime));
 
-    // Step 7 of a PUT (plain-requests.md): another owner merges the write into its copy.
+    // Step 7 of a PUT (quorum-requests.md): another owner merges the write into its copy.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<PeerReply> StoreAsync(PeerRequest.Store write, ulong since)
     {

@@ -284,7 +284,7 @@ internal sealed class PeerLink : IAsyncDisposable
     /// <summary>Handles an answer that has arrived: adds it to the evidence, and completes its request.</summary>
     public void Answered(FrameHeader header, PeerReply reply)
     {
-        // Step 8 of a PUT (plain-requests.md): the answer goes to the write that waits for it.
+        // Step 8 of a PUT (quorum-requests.md): the answer goes to the write that waits for it.
         if (MayBeLarge(reply) && _bulk.Connection is null && reply.SizeBound > FrameFormat.BulkBytesMin)
         {
             _bulk.Start(); // so that the next large answer does not hold up the others

@@ -30,7 +30,7 @@ internal sealed partial class WriteRouter(
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<WriteAttempt> RouteWriteAsync(RoutedWrite write)
     {
-        // Step 2 of a PUT (plain-requests.md): an owner coordinates it, this node if it is one.
+        // Step 2 of a PUT (quorum-requests.md): an owner coordinates it, this node if it is one.
         if (write.Options.IsOfRedis && write.Snapshot.RefusesWithoutMajority)
         {
             write = write with { Options = write.Options with { Order = WriteOrder.Required, Sloppy = false } };

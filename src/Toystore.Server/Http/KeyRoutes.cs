@@ -89,7 +89,7 @@ internal sealed class KeyRoutes(IToystore store, HttpDoorOptions options, ValueM
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     private async ValueTask PutAsync(HttpContext context, Key key, Value described, WriteOptions? write, WriteCondition? condition)
     {
-        // Step 1 of a PUT (plain-requests.md): bytes become a call.
+        // Step 1 of a PUT (quorum-requests.md): bytes become a call.
         var bytes = await RequestBody.BytesAsync(context, options.ValueBytesMax);
         var began = time.GetTimestamp();
         var taking = rooms.Writes.For(options.IsLocal(key)).TakeAsync(bytes, write?.Timeout / 2, context.RequestAborted);

@@ -20,7 +20,7 @@ internal static class WriteAnswer
     /// <param name="isLastWrite">True if the write was to win over all other values.</param>
     public static ValueTask WriteAsync(HttpContext context, WriteOutcome outcome, Value? written = null, bool isLastWrite = false)
     {
-        // Step 10 of a PUT (plain-requests.md): the outcome becomes a status and headers.
+        // Step 10 of a PUT (quorum-requests.md): the outcome becomes a status and headers.
         var headers = context.Response.Headers;
         if (outcome is WriteOutcome.Done done)
         {

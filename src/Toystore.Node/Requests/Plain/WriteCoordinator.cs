@@ -43,7 +43,7 @@ internal sealed partial class WriteCoordinator(
         Deadline deadline
     )
     {
-        // Step 3 of a PUT (plain-requests.md): some writes ask the owners first.
+        // Step 3 of a PUT (quorum-requests.md): some writes ask the owners first.
         var slot = Slot.Of(key);
         if (Check(cluster, slot, options, out var seen, out _) is { } refused)
         {

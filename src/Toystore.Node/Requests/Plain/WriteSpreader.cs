@@ -68,7 +68,7 @@ internal sealed class WriteSpreader(
             return Refusals.TooFewVoters;
         }
 
-        // Step 6 of a PUT (plain-requests.md): the other owners get the new version while this node stores it.
+        // Step 6 of a PUT (quorum-requests.md): the other owners get the new version while this node stores it.
         var durability = request.Options.Durability ?? limits.Durability;
         for (var attempt = 0; ; attempt++)
         {
