@@ -199,6 +199,9 @@ internal sealed class Attempts(ulong seed)
     /// <summary>The keys that it has used without naming them.</summary>
     public HashSet<Key> Found { get; } = [];
 
+    /// <summary>The errors of those that could not be loaded. They may be wrong guesses, which must not fail the operation.</summary>
+    public Dictionary<Key, Reply> Unloaded { get; } = [];
+
     /// <summary>The findings of its queries; null if it has needed none.</summary>
     public QueryState? Queries { get; set; }
 

@@ -73,6 +73,9 @@ internal abstract record BatchAnswer
         return from.IsWhole && answer is not null ? answer : Interrupted.Instance;
     }
 
+    /// <summary>True if the reply of a peer is <see cref="NoLeader"/>. It decodes no replies of operations.</summary>
+    public static bool IsNoLeader(PeerReply reply) => reply is PeerReply.OfLog({ Span: [(byte)Kind.NoLeader, ..] });
+
     /// <summary>Encodes the answer for a peer.</summary>
     public PeerReply ToReply()
     {

@@ -91,7 +91,10 @@ internal sealed class BatchService(
                 log.NoteUnreached(leader);
             }
 
-            return reply is PeerReply.OfLog ? reply : (reply is PeerReply.Unreachable ? NoLeader() : BatchAnswer.Of(reply)).ToReply();
+            // A leader that cannot commit speaks only for itself. This voter may be about to elect another.
+            return reply is PeerReply.Unreachable || BatchAnswer.IsNoLeader(reply) ? NoLeader().ToReply()
+                : reply is PeerReply.OfLog ? reply
+                : BatchAnswer.Of(reply).ToReply();
         }
 
         var from = new ByteReader(message);

@@ -115,8 +115,10 @@ internal sealed class CommandRunner(
         {
             case JobOutcomeKind.Replied:
                 return outcome.Reply;
+            case JobOutcomeKind.NeedsKeys when attempts.Unloaded.TryGetValue(outcome.Missing[0], out var failure): // the first is no guess
+                return failure;
             case JobOutcomeKind.NeedsKeys:
-                attempts.Found.UnionWith(outcome.Missing);
+                attempts.Found.UnionWith(outcome.Missing.Where(key => !attempts.Unloaded.ContainsKey(key)));
                 return ExcessOf(batch.Jobs[index], attempts);
             case JobOutcomeKind.NeedsThread or JobOutcomeKind.NeedsQuery when !batch.IsAlone:
                 return Reply.SendAlone.Instance;
@@ -163,7 +165,14 @@ internal sealed class CommandRunner(
 
         foreach (var key in attempts?.Found ?? Enumerable.Empty<Key>())
         {
-            areOpen &= TryOpen(key, ref failure);
+            if (!workspace.TryOpen(key, out var problem) && problem is not null)
+            {
+                attempts!.Found.Remove(key);
+                attempts.Unloaded[key] = problem;
+                continue;
+            }
+
+            areOpen &= Keys.IfOpen(key) is not null;
             bytesBound += BytesOf(key);
         }
 

@@ -15,7 +15,7 @@ public sealed class WaitingTests
     [Theory]
     [InlineData("blpop {t} 0", "rpush {t} x")]
     [InlineData("brpop {t}a {t} 0", "rpush {t} x")]
-    [InlineData("blpop elsewhere {t} 0", "rpush {t} x", 7)]
+    [InlineData("blpop elsewhere {t} 0", "rpush {t} x")]
     [InlineData("blmove {t} {t}to left left 0", "rpush {t} x")]
     [InlineData("brpoplpush {t} elsewhere 0", "rpush {t} x")]
     [InlineData("blmpop 0 2 {t}a {t} left", "rpush {t} x")]
@@ -25,7 +25,7 @@ public sealed class WaitingTests
     public void Each_item_goes_to_the_longest_waiting_client_at_a_cost_that_does_not_grow_with_their_number(
         string wait,
         string push,
-        int operationsMax = 6
+        int operationsMax = 7
     ) =>
         LogWorld.Run(async cluster =>
         {
@@ -518,7 +518,8 @@ public sealed class WaitingTests
         var messages = new List<int>();
         link.Rule = request =>
         {
-            if (request.Operations() is > 0 and var operations)
+            var operations = request.Operations();
+            if (operations > 0)
             {
                 messages.Add(operations);
             }

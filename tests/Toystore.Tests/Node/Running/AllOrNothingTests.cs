@@ -93,13 +93,20 @@ public sealed class AllOrNothingTests
     }
 
     [Fact]
-    public void A_transaction_of_over_32_MiB_is_done() =>
+    public void A_transaction_is_refused_for_its_own_size_and_not_for_that_of_its_batch() =>
         LogWorld.Run(async cluster =>
         {
-            var strings = Enumerable.Range(0, 33).Select(static n => ToystoreCommand.Of("SETRANGE", $"s{n}", (1 << 20) - 1, "x"));
+            var members = string.Join(' ', Enumerable.Range(0, 10_100));
+            var first = cluster.ExecAsync(2, "incr {t}first"); // the next two queue up behind it
+            var transaction = CommitAsync(cluster, ToystoreCommand.Of("INCR", "{t}n"), ToystoreCommand.Of("DEL", "{t}first"));
+            var large = cluster.ExecAsync(2, "sadd {t}set " + members);
+            Assert.Equal("[1]", await first);
+            Assert.IsType<CommandOutcome.Many>(await transaction);
+            Assert.Equal("[10100]", await large);
 
-            Assert.IsType<CommandOutcome.Many>(await CommitAsync(cluster, [.. strings]));
-            Assert.Equal("[1 1]", await cluster.ExecAsync(2, "exists s0", "exists s32"));
+            var copy = await CommitAsync(cluster, ToystoreCommand.Of("INCR", "{t}n"), ToystoreCommand.Of("COPY", "{t}set", "{t}copy"));
+            Assert.Equal(NotDoneReason.TooLarge, Assert.IsType<CommandOutcome.NotDone>(copy).Reason);
+            Assert.Equal("[2 0]", await cluster.ExecAsync(2, "incr {t}n", "exists {t}copy"));
         });
 
     // Node 0 leads, and the operation is that of its own client, so nobody sends it again.

@@ -1,5 +1,4 @@
 using Toystore.Commands;
-using Toystore.Core.Placement;
 using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
@@ -44,10 +43,16 @@ public sealed class ListingScriptTests
             cluster.Link(0, 1).Distance = TimeSpan.FromMilliseconds(20);
             cluster.Link(0, 2).Distance = TimeSpan.FromMilliseconds(20);
 
-            // The owners have listed both keys, and their answers are under way.
-            var script = EvalAsync(cluster, 0, Sum, "{a}");
-            await cluster.PassAsync(30);
-            await cluster[1].DeleteAsync("n:{a}1", new WriteOptions { Policy = ConflictPolicy.LastWriteWins, W = 3 });
+            // The key is deleted when the owners have listed it, and their answers are under way.
+            cluster.Fabric.Sent.Clear();
+        var script = EvalAsync(cluster, 0, Sum, "{a}");
+        while (!cluster.Fabric.Sent.Exists(static sent => sent.Request is PeerRequest.ScanKeys))
+        {
+            await cluster.PassAsync(1);
+        }
+
+        await cluster.PassAsync(30);
+        await cluster.AskAsync(0, "del n:{a}1");
 
             Assert.Equal("2", await script);
         });
@@ -75,7 +80,9 @@ public sealed class ListingScriptTests
             await cluster.PassAsync(500);
 
             Assert.True(script.IsCompleted);
-            Assert.Equal($"{created.Count + 1}", await script);
+            var left = await Task.WhenAll(created.Select((_, number) => cluster.AskAsync(1, $"exists group:{number}")));
+        Assert.Equal($"{left.Count(static found => found == "0") + 1}", await script); // a concurrent write may survive
+        Assert.Equal("0", await cluster.AskAsync(1, "exists group:old"));
 
             async Task<string> CreateAsync(int number)
             {
@@ -121,7 +128,7 @@ public sealed class ListingScriptTests
         {
             const string Listing = "eval return{redis.call('keys','*'),redis.call('dbsize')} 1 {t}";
             string[] requests = ["incr {t}a", "sadd {t}b x", "del {t}a", Listing, "srem {t}b x", Listing];
-            var replies = await Task.WhenAll(requests.Select(request => cluster.AskAsync(0, request)));
+            var replies = await Task.WhenAll(requests.Select(cluster.SessionAt(0).CallAsync));
             Assert.Equal(["1", "1", "1", "[[{t}b] 1]", "1", "[[] 0]"], replies);
         });
 

@@ -81,14 +81,13 @@ public sealed class UpdateTests
             );
         });
 
-    // A pending write is invisible to reads, but conflicts with the update. Retrying at once would spin forever.
     [Fact]
     public void An_update_waits_for_a_value_that_is_on_its_way_to_the_disk() =>
         LogWorld.Run(new ClusterShape(Members: 1, N: 1, R: 1, W: 1), async cluster =>
         {
             cluster.Nodes[0].Store.HoldWrites();
-            var writing = cluster.PutAsync(0, "k", "5");
-            var updating = cluster[0].UpdateAsync("k", new Update.Add(1), LastWrite).AsTask();
+            var writing = cluster.PutAsync(0, "lww:k", "5");
+            var updating = cluster[0].UpdateAsync("lww:k", new Update.Add(1), LastWrite).AsTask();
             await cluster.PassAsync(20);
             Assert.False(updating.IsCompleted);
             cluster.Nodes[0].Store.ReleaseWrites();

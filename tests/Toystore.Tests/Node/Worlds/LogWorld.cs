@@ -106,11 +106,12 @@ internal static class LogWorld
         return from.IsAtEnd ? 0 : JobCodec.DecodeJobs(from.Rest())?.Length ?? 1;
     }
 
-    /// <summary>Fails the next batch with operations on a link.</summary>
+    /// <summary>Fails the next batch with operations on a link. A connection that loses one request loses all later ones too.</summary>
     public static void FailNextBatch(this Link link, Passage passage)
     {
         var batches = 0;
-        link.Rule = request => request.Operations() > 0 && batches++ == 0 ? passage : Passage.Deliver;
+        var isLasting = passage is Passage.LoseRequest or Passage.LoseReply;
+        link.Rule = request => (request.Operations() > 0 && batches++ == 0) || (isLasting && batches > 0) ? passage : Passage.Deliver;
     }
 
     /// <summary>Returns a key whose owners are these, with the first in the first place.</summary>
