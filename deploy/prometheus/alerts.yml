@@ -109,7 +109,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "The collections in use do not fit into the memory of {{ $labels.service_instance_id }}, which reloads {{ $value | humanize1024 }}B of them per second. Give it more memory, add nodes, or trim the largest collections."
+          summary: "The collections in use do not fit into the memory of {{ $labels.service_instance_id }}, which reloads {{ $value | humanize1024 }}B of them per second. Give it more memory, or trim the largest collections."
           runbook: docs/redis/collections.md#when-collections-do-not-fit
 
       - alert: ToystoreMovesStand

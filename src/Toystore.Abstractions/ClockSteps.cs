@@ -9,7 +9,7 @@ internal static class ClockSteps
     public const string SkewMilliseconds = "10000";
 
     /// <summary>
-    /// The largest difference between clocks that needs no correction. By default, a node that is further off does not lead.
+    /// The largest difference between clocks that needs no correction. By default, a node further off uses the majority's time.
     /// </summary>
     public static readonly TimeSpan Skew = TimeSpan.FromMilliseconds(long.Parse(SkewMilliseconds, CultureInfo.InvariantCulture));
 }

@@ -32,7 +32,7 @@ public interface IToystore
     ValueTask<WriteOutcome> DeleteAsync(Key key, WriteOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Changes the current value atomically: counters, appended bytes, swaps. Needs the owners of the key (strict R and W), as a
+    /// Changes the current value atomically: counters, appended bytes, swaps. Needs a majority of the voters, as a
     /// <see cref="WriteOptions.Precondition"/> does, which can be combined with an update. Does nothing to a key with several concurrent
     /// values (<see cref="NotDoneReason.TooManySiblings"/>): resolve them first.
     /// </summary>

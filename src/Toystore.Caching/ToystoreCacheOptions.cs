@@ -12,7 +12,7 @@ public sealed class ToystoreCacheOptions
 
     /// <summary>
     /// The durability that an entry must reach before it counts as written. The cluster's setting by default;
-    /// <see cref="WriteDurability.Os"/> is faster, and loses entries only if the machines of W owners lose power at once.
+    /// <see cref="WriteDurability.Os"/> speeds up only entries under a local prefix, since the log is always synced.
     /// </summary>
     public WriteDurability? Durability { get; set; }
 

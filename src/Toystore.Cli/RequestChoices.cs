@@ -41,7 +41,7 @@ internal static class RequestChoices
     public static Option<string?> Durability() =>
         OneOf(
             "--durability",
-            "fsync: acknowledge once the write is on disk. os: once the operating system has it. [default: the cluster's setting]",
+            "fsync: wait for the disk. os: only for the operating system, unless the write is in the log. [default: the cluster's setting]",
             "fsync",
             "os"
         );

@@ -46,7 +46,7 @@ public sealed class ToystoreOptions
     /// </summary>
     public int N { get; set; } = 3;
 
-    /// <summary>The number of owners that must answer a read that names no R: 1..N. Default: null, for a majority.</summary>
+    /// <summary>The number of owners that must answer a quorum read that names no R: 1..N. Default: null, for a majority.</summary>
     public int? R { get; set; }
 
     /// <summary>
@@ -100,11 +100,14 @@ public sealed class ToystoreOptions
     /// </summary>
     internal SocketLoops? Loops { get; set; }
 
-    /// <summary>The moment at which a write counts as stored, unless the write says otherwise. Default: when it is on the disk.</summary>
+    /// <summary>
+    /// The moment at which an owner counts a quorum write as stored, unless the write says otherwise. Default: when it is on the disk. The
+    /// log is always synced.
+    /// </summary>
     public WriteDurability Durability { get; set; } = WriteDurability.Fsync;
 
     /// <summary>
-    /// True to answer a sloppy read that cannot get R answers from the owners that can be reached, marked as
+    /// True to answer a sloppy read that lacks the leader, or R answers, from the owners that can be reached, marked as
     /// <see cref="ReadOutcome.MayBeStale"/> (Dynamo §4.6). Applies to the reads that clients send to this node. Default: false, so such a
     /// read fails, unless it has R = 1 or a function that merges.
     /// </summary>

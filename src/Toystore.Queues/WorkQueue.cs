@@ -4,7 +4,7 @@ namespace Toystore.Queues;
 
 /// <summary>
 /// A queue that keeps each job until it is completed, and leases it to one worker at a time. Delivery is at least once. Calls need a
-/// majority of the queue's owners, and throw a <see cref="ToystoreException"/> if they fail. Safe to call from any thread; receivers that
+/// majority of the voters, and throw a <see cref="ToystoreException"/> if they fail. Safe to call from any thread; receivers that
 /// share an instance share their requests.
 /// </summary>
 [SuppressMessage("Naming", "CA1711", Justification = "It is a queue, but its members are asynchronous.")]

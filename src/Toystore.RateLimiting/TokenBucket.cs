@@ -2,7 +2,7 @@ using Toystore.Core;
 
 namespace Toystore.RateLimiting;
 
-/// <summary>The script that takes permits from a bucket, by the clock of the key's leader.</summary>
+/// <summary>The script that takes permits from a bucket, by the leader's clock.</summary>
 /// <remarks>
 /// The key holds the number of permits in use and the time of the last refill, and expires when the bucket is full. A refusal writes
 /// nothing. If a new leader's clock is behind, refills wait for it to catch up. If the clock has stepped back further, the

@@ -11,7 +11,7 @@ public interface INodeHealth
 
     /// <summary>
     /// The reason why the node cannot write: it is not running, or reaches fewer than W members. Null if it can. Atomic operations also
-    /// need a majority of their key's owners.
+    /// need a majority of the voters.
     /// </summary>
     string? WriteProblem { get; }
 

@@ -11,7 +11,7 @@ public static partial class ToystoreExtensions
     /// Stores an object unless its key exists, atomically. Returns false if it does. The object never expires unless
     /// <paramref name="expiry"/> is given.
     /// </summary>
-    /// <exception cref="ToystoreException">A majority of the key's owners cannot be reached, or the outcome is unknown
+    /// <exception cref="ToystoreException">A majority of the voters cannot be reached, or the outcome is unknown
     /// (<see cref="ToystoreException.MayBeDone"/>).</exception>
     [RequiresUnreferencedCode(NeedsReflection)]
     [RequiresDynamicCode(NeedsReflection)]

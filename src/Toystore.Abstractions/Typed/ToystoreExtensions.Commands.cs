@@ -9,7 +9,7 @@ public static partial class ToystoreExtensions
     /// <summary>
     /// Adds to a counter atomically, and returns the sum. A key without a value counts as 0. Read it with <c>GetAsync&lt;long&gt;</c>.
     /// </summary>
-    /// <exception cref="ToystoreException">The key holds no integer, a majority of its owners cannot be reached, or the outcome is unknown
+    /// <exception cref="ToystoreException">The key holds no integer, a majority of the voters cannot be reached, or the outcome is unknown
     /// (<see cref="ToystoreException.MayBeDone"/>).</exception>
     public static async ValueTask<long> IncrementAsync(
         this IToystore store,

@@ -19,7 +19,7 @@ public static partial class ToystoreExtensions
     /// on the copies that can be reached, or on <c>default</c> if there are none, and is stored as a sibling of the values that it has not
     /// seen. The next read or update merges them. A shopping cart merges by taking the items of both, once each, since two values may
     /// descend from the same one. Without <paramref name="merge"/> the last of several values counts, and an update needs a majority of
-    /// the owners.
+    /// the voters.
     /// </remarks>
     /// <exception cref="ToystoreException">The object was not changed, or the outcome is unknown
     /// (<see cref="ToystoreException.MayBeDone"/>).</exception>
@@ -49,7 +49,7 @@ public static partial class ToystoreExtensions
     /// Changes an object as <see cref="UpdateAsync{T}(IToystore, Key, Func{T, T}, Func{T, T, T}, CancellationToken)"/> does, with
     /// quorums, timeouts and a durability of its own. A timeout applies to each read or write.
     /// </summary>
-    /// <remarks>With <see cref="ReadOptions.Sloppy"/> set to false the update fails unless R owners answer its read.</remarks>
+    /// <remarks>With <see cref="ReadOptions.Sloppy"/> set to false the update needs a majority, and R owners for its read.</remarks>
     /// <exception cref="ToystoreException">The object was not changed, or the outcome is unknown
     /// (<see cref="ToystoreException.MayBeDone"/>).</exception>
     /// <exception cref="ArgumentException">The options have a policy, a context, a precondition or a request id.</exception>

@@ -173,7 +173,7 @@ public sealed class ToystoreTransaction
     public ToystoreTransaction Call(string command, params IEnumerable<object> arguments) => Append(ToystoreCommand.Of(command, arguments));
 
     /// <summary>
-    /// Checks the conditions and applies the commands, atomically. Needs a majority of each key's owners. Calling it again sends the same
+    /// Checks the conditions and applies the commands, atomically. Needs a majority of the voters. Calling it again sends the same
     /// transaction again. It may change up to 5,000 keys and elements, with 32 MiB in all.
     /// </summary>
     /// <exception cref="ToystoreException">Nothing was written because a command failed or the cluster is unavailable, or the outcome is

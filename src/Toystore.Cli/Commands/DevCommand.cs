@@ -47,7 +47,7 @@ internal static class DevCommand
         var w = RequestChoices.Positive("--w", "Owners that must hold a write. [default: the majority of N]");
         var durability = RequestChoices.OneOf(
             "--durability",
-            "What an acknowledged write survives: power loss (fsync), or a crash of the process (os). [default: fsync]",
+            "What a quorum write survives: power loss (fsync), or a crash of the process (os). The log always syncs. [default: fsync]",
             "fsync",
             "os"
         );

@@ -63,7 +63,7 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
     [
         OneOf(
             "durability",
-            "What an acknowledged write survives: power loss (fsync), or a crash of the process (os). [default: fsync]",
+            "What a quorum write survives: power loss (fsync), or a crash of the process (os). The log always syncs. [default: fsync]",
             ["fsync", "os"],
             (options, choice) => options.Durability = choice == 1 ? WriteDurability.Os : WriteDurability.Fsync
         ),
@@ -76,7 +76,7 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
         ),
         OneOf(
             "initial-order",
-            "Whether the Redis commands of a new cluster are atomic and ordered within each slot, or across all. "
+            "Whether the Redis commands of a new cluster are promised to be atomic and ordered within each slot, or across all. "
                 + "`toystore cluster set` changes it later. [default: all]",
             ClusterSetting.Order.Values,
             (options, choice) => options.InitialOrder = (CommandOrder)choice

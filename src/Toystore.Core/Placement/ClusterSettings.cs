@@ -31,10 +31,10 @@ internal readonly record struct ClusterSettings(CommandOrder Order, WithoutMajor
 /// <summary>The scope in which a command of several keys is atomic, and in which a connection's commands keep their order.</summary>
 public enum CommandOrder
 {
-    /// <summary>Each slot by itself, so that writes scale out. Transactions and scripts are still atomic across slots.</summary>
+    /// <summary>Each slot by itself, but for transactions and scripts. This release runs it as <see cref="All"/>.</summary>
     Slot,
 
-    /// <summary>All slots, as on one Redis server. Commands that need this run at one node.</summary>
+    /// <summary>All slots, as on one Redis server.</summary>
     All,
 }
 

@@ -192,7 +192,7 @@ internal static class ProblemRules
             Invariant(
                 $"The collections in use do not fit into the memory of {node.Id}. It reloads {node.Vitals.ReloadedBytesPerSecond / (1 << 20):0.#} MiB of them per second, and commands wait for that."
             ),
-            "Give it more memory, add nodes, or trim the largest collections."
+            "Give it more memory, or trim the largest collections."
         );
 
     private static IEnumerable<ClusterProblem> ManyOwnerSets(ClusterStatus status, Topology topology)
