@@ -25,9 +25,6 @@ public abstract record ReadOutcome
     /// <summary>True if the key has a local prefix, so that it takes no conditional write.</summary>
     internal HiddenFlag IsLocal { get; init; }
 
-    /// <summary>The digest of the versions that a read found, if it <see cref="ReadOptions.IsOrdered"/>; otherwise 0.</summary>
-    internal ulong Version { get; init; }
-
     /// <summary>The key has a value, or several that were written concurrently.</summary>
     /// <param name="Values">At least one value. The last one is the last write.</param>
     /// <param name="Context">The context to send with a write that replaces all these values.</param>
@@ -42,9 +39,6 @@ public abstract record ReadOutcome
     public sealed record Unavailable(int Needed, int Got, string Detail) : ReadOutcome
     {
         private readonly HiddenFlag _isTransient;
-
-        /// <summary>True if a round holds the key, so that only the leader of its slot can read it.</summary>
-        internal bool IsHeld { get; init; }
 
         /// <summary>The detail, with the number of answers if they were too few.</summary>
         internal string Explanation => Got < Needed ? $"{Got} of {Needed} owners answered. {Detail}" : Detail;

@@ -21,12 +21,6 @@ internal enum RefusalCode : byte
     /// <summary>Too many owners are being refilled, and may not vote.</summary>
     Refilling = 4,
 
-    /// <summary>A round holds the key, so the request has to go to the leader.</summary>
-    Held = 5,
-
-    /// <summary>A plain write cannot be ordered, and may not fall back.</summary>
-    NoMajority = 6,
-
     /// <summary>The quorum was missed only because owners are overloaded.</summary>
     OwnersOverloaded = 7,
 
@@ -50,4 +44,7 @@ internal enum RefusalCode : byte
 
     /// <summary>A hello has the receiver's own id.</summary>
     SameId = 14,
+
+    /// <summary>A key has a local prefix that the sender has yet to hear of. Nothing has run.</summary>
+    JustLocal = 15,
 }

@@ -42,14 +42,8 @@ public sealed record ReadOptions
     /// <summary>True if a write will build on the answer, so that it must not be stale. Not sent to other nodes.</summary>
     internal bool RefusesStale { get; init; }
 
-    /// <summary>True if the read only checks an earlier one, and so counts as no request. Not sent to other nodes.</summary>
-    internal bool IsRepeated { get; init; }
-
-    /// <summary>
-    /// True for the read of a Redis client, which fails if a round holds the key (<see cref="ReadOutcome.Unavailable.IsHeld"/>), and obeys
-    /// the setting <c>without-majority</c>. Not sent to other nodes.
-    /// </summary>
-    internal bool IsOrdered { get; init; }
+    /// <summary>True for the read of a Redis client, which obeys the setting <c>without-majority</c>. Not sent to other nodes.</summary>
+    internal bool IsOfRedis { get; init; }
 }
 
 /// <summary>Options of one write or delete. A property that is null takes the cluster's setting.</summary>
@@ -95,36 +89,11 @@ public sealed record WriteOptions
     /// <summary>The update given to <see cref="IToystore.UpdateAsync"/>, on its way to the owner that applies it.</summary>
     internal Update? Update { get; init; }
 
-    /// <summary>
-    /// True for the write of a Redis client, which is refused if a round holds the key, and obeys the setting <c>without-majority</c>. Not
-    /// sent to other nodes.
-    /// </summary>
+    /// <summary>True for the write of a Redis client, which obeys the setting <c>without-majority</c>. Not sent to other nodes.</summary>
     internal bool IsOfRedis { get; init; }
 
-    /// <summary>The way in which a last-write-wins write is ordered with atomic operations.</summary>
-    internal WriteOrder Order { get; init; }
-
     /// <summary>True if the write builds on the present value. The leader then does it, with strict R and W.</summary>
-    internal bool DependsOnValue => Precondition is not null || Update is not null || Order == WriteOrder.AtLeader;
-}
-
-/// <summary>The ways to order a last-write-wins write with atomic operations. The numbers are part of the peer protocol.</summary>
-internal enum WriteOrder : byte
-{
-    /// <summary>The write is ordered if its coordinator reaches a majority of the owners. Otherwise it falls back, and merges.</summary>
-    Preferred,
-
-    /// <summary>The client's node reaches a majority, so a coordinator that does not refuses the write.</summary>
-    Expected,
-
-    /// <summary>The write never falls back, and no stand-in counts.</summary>
-    Required,
-
-    /// <summary>A round held the key, so the leader runs the write as a conditional write without a condition.</summary>
-    AtLeader,
-
-    /// <summary>The write ignores holds.</summary>
-    None,
+    internal bool DependsOnValue => Precondition is not null || Update is not null;
 }
 
 /// <summary>The durability that an owner reaches before it acknowledges a write.</summary>

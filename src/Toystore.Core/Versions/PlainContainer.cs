@@ -45,9 +45,6 @@ internal struct PlainContainer : IContainerVisitor
     /// <summary>True if a version is live.</summary>
     public readonly bool HasVersion => _versions == 1;
 
-    /// <summary>True if the context has room for one more actor.</summary>
-    public readonly bool HasRoom => _count < EntriesMax;
-
     /// <summary>The context and the live dot.</summary>
     [UnscopedRef]
     public readonly VersionView View =>
@@ -132,7 +129,7 @@ internal struct PlainContainer : IContainerVisitor
             return true;
         }
 
-        if (!HasRoom)
+        if (_count == EntriesMax)
         {
             return false;
         }
@@ -159,17 +156,6 @@ internal struct PlainContainer : IContainerVisitor
         }
 
         return true;
-    }
-
-    /// <summary>
-    /// Replaces the live version by one whose writer has seen the whole context, as <see cref="Container.Put(Sibling, VersionVector)"/>
-    /// does. Requires <see cref="HasRoom"/>.
-    /// </summary>
-    public void Put(in Dot dot, ValueKind kind, int valueLength, UnixTime? expiresAt, int typeLength)
-    {
-        Invariant.Require(!View.Covers(dot) && TryCover(dot), "a dot is minted once, above every floor, and has room");
-        Hold(dot, kind, expiresAt, valueLength, typeLength);
-        Packed = default;
     }
 
     /// <summary>

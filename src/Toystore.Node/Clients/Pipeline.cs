@@ -4,6 +4,7 @@ using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
 using Toystore.Node.Routing;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;
@@ -23,6 +24,7 @@ internal sealed class Pipeline(
     LeaderFinder finder,
     MergedSlots merged,
     Fallback fallback,
+    TopologyLearner learner,
     NodeLimits limits,
     NodeCounters counters,
     RecentWaits? waits,
@@ -52,6 +54,9 @@ internal sealed class Pipeline(
     private readonly Dictionary<ClientState, Line> _lines = []; // of the clients that have operations here
     private readonly Queue<Line> _ready = [];
     private int _sharedBatches;
+
+    /// <summary>Routes an operation whose keys have turned out to be local. To be set before the first one.</summary>
+    public Func<Job, ValueTask<Reply>> RouteAgain { get; set; } = null!;
 
     /// <summary>Runs an operation after its client's earlier ones.</summary>
     public ValueTask<Reply> RunAsync(Job job)
@@ -341,6 +346,12 @@ internal sealed class Pipeline(
             return null;
         }
 
+        if (reply is Reply.Error { Code: RefusalCode.JustLocal })
+        {
+            operation.Steps = RouteAsLocal(job, reply);
+            return null;
+        }
+
         if (reply is Reply.Skipped)
         {
             // An operation has the whole timeout from the moment that it is its client's first.
@@ -364,6 +375,14 @@ internal sealed class Pipeline(
 
     private Func<ValueTask<Reply>> FallbackOf(Job job, Reply refusal) =>
         () => fallback.RunAsync(job, refusal, new Steps(job, RunAsync, counters));
+
+    // The caller of a record's operation routes it again itself. A step has no client, since it holds the place in that client's line.
+    private Func<ValueTask<Reply>> RouteAsLocal(Job job, Reply refusal) =>
+        async () =>
+            await learner.LearnLocalAsync(finder.Route?.Via, job.Keys.ToArray(), job.Deadline ?? Deadline.After(limits.Timeout, time))
+            && !RecordCommands.Has(job)
+                ? await RouteAgain(job with { Client = null })
+                : refusal;
 
     // A half that is still too large is halved again.
     private Func<ValueTask<Reply>> HalvesOf(Job job)

@@ -165,9 +165,10 @@ internal sealed class Ways(
     private static bool ReliesOnLargeReads(Quorums quorums) =>
         quorums.Writes <= quorums.Copies / 2 && quorums.Reads + quorums.Writes > quorums.Copies;
 
-    private static WriteOutcome FailureOf(Reply reply, int copies) =>
+    private static WriteAttempt FailureOf(Reply reply, int copies) =>
         reply switch
         {
+            Reply.Error { Code: RefusalCode.JustLocal } => WriteAttempt.StartAgain,
             Reply.Error { Cause: ErrorCause.Unknown } => new WriteOutcome.Unknown(copies, 0, "No leader has confirmed it in time."),
             Reply.Error { Cause: ErrorCause.DiskFull } error => new WriteOutcome.NotDone(NotDoneReason.DiskFull, error.Detail),
             Reply.Error { Cause: ErrorCause.ReadOnly } error => new WriteOutcome.NotDone(NotDoneReason.ReadOnly, error.Detail),
@@ -211,20 +212,22 @@ internal sealed class Ways(
         };
 
     // Gives the owners the log's versions of a key before a quorum write. Returns the outcome of the write if it cannot go ahead.
-    private async ValueTask<WriteOutcome?> CatchUpAsync(RoutedWrite write)
+    private async ValueTask<WriteAttempt?> CatchUpAsync(RoutedWrite write)
     {
         var (cluster, slot, key, _, options, deadline) = write;
         var reply = await InTimeAsync(RecordCommands.ReadToCopy(key), deadline);
         if (reply is not Reply.Bulk(var bytes))
         {
-            return reply is Reply.Error { Cause: ErrorCause.Unavailable } && options.Sloppy != false ? null : FailureOf(reply, copies: 0);
+            return reply is Reply.Error { Cause: ErrorCause.Unavailable } && options.Sloppy != false
+                ? default(WriteAttempt?)
+                : FailureOf(reply, copies: 0);
         }
 
         var container = RecordCommands.ContainerOf(bytes)!;
         var isStored =
             !OutsideVersions.MayLagIn(container) || await TryCopyAsync(write, container, OwnersNeeded.Of(cluster, slot, isStrict: true));
         return isStored || (options.Sloppy != false && reach.LacksWriters(cluster, slot))
-            ? null
+            ? default(WriteAttempt?)
             : Refusals.Transient("The owners have not stored the key's last write in time; nothing was done.");
     }
 

@@ -184,12 +184,6 @@ internal sealed class ClusterSnapshot
     /// <summary>True from the raise until the log has taken over what the ballots have left. No client is served meanwhile.</summary>
     public bool IsInheriting => Electorate is { IsOpen: false };
 
-    /// <summary>
-    /// True if plain requests in this view respect <em>holds</em>: the marks that a round puts on the keys that it works on, so that no
-    /// plain request comes between its read and its write. Only voters have holds.
-    /// </summary>
-    public bool UsesHolds => View == OwnerView.Voters && !HasLog;
-
     /// <summary>True if commands of several keys are atomic, and a connection's commands ordered, across slots.</summary>
     public bool OrdersAllSlots => Topology.Settings.Order == CommandOrder.All || HasLog;
 

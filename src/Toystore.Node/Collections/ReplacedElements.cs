@@ -19,7 +19,7 @@ internal sealed class ReplacedElements(
     CurrentCluster current,
     Reach reach,
     QuorumReader reader,
-    CommitServices commitServices,
+    SetWriter setWriter,
     NodeLimits limits,
     TimeProvider time,
     LocalElements local,
@@ -197,7 +197,7 @@ internal sealed class ReplacedElements(
         var places = Array.ConvertAll(elements, static held => StoreKey.Data(held.Key));
         var writes = Array.ConvertAll(elements, held => TombstoneOf(held.Container));
         var set = new WriteSet(places, writes, Options) { BeginBy = RequestDeadline, Deadline = RequestDeadline };
-        return Commit.OfOneAsync(commitServices, cluster, set);
+        return setWriter.WriteAsync(cluster, set);
 
         // The context of the key says nothing about this record, so the tombstone covers only versions that the record has.
         ClientWrite TombstoneOf(Container element)

@@ -104,28 +104,6 @@ internal readonly record struct ClientWrite(Value? Value, VersionVector Seen, Co
     LocalWrite ICopyChange.ApplyTo(CopyRules rules, StoreKey place, Container held) => rules.Apply(place, held, this);
 }
 
-/// <summary>A write of a batch, as its coordinator applies it: a value that replaces the only one of its key.</summary>
-/// <param name="Value">The bytes of the value, which are copied when the write joins its group.</param>
-/// <param name="ExpiresAt">The expiry of the value; null for never.</param>
-internal record struct PlainWrite(ReadOnlyMemory<byte> Value, UnixTime? ExpiresAt)
-{
-    /// <summary>The details of a write over HTTP or .NET; null for a Redis client's write.</summary>
-    public WriteDetails? Details { get; init; }
-
-    /// <inheritdoc cref="ClientWrite.Last"/>
-    public Dot Last { get; set; }
-
-    /// <summary>True if the write is a tombstone, and has no value.</summary>
-    public readonly bool IsDelete => Details is { IsDelete: true };
-}
-
-/// <summary>The details that a write over HTTP or <see cref="IToystore"/> brings into a batch. Its outcome has a context.</summary>
-/// <param name="ContentType">The content type of the value; null for none.</param>
-/// <param name="Seen">The context that the client has sent.</param>
-/// <param name="Covers">The versions that the write replaces.</param>
-/// <param name="IsDelete">True if the write is a tombstone.</param>
-internal sealed record WriteDetails(string? ContentType, VersionVector Seen, Coverage Covers, bool IsDelete = false);
-
 /// <summary>
 /// Settles the race between a write that is about to begin and its timeout. A slow disk may answer just as the client is told that nothing
 /// was done, and a paused process may resume long after the deadline.
@@ -157,11 +135,6 @@ internal readonly record struct Arrival(bool IsForeign, Dot Newest, ulong Stamp)
 
     /// <summary>True if the container comes from a former member, so that nobody vouches for it.</summary>
     public bool IsOffer { get; init; }
-
-    /// <summary>
-    /// True if the container has to be the next version of the copy: it is refused if the copy holds a value that it has not seen.
-    /// </summary>
-    public bool IsNext { get; init; }
 
     /// <summary>True if the container makes an incomplete copy whole.</summary>
     public bool Completes { get; init; }

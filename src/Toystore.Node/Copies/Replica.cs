@@ -62,9 +62,6 @@ internal sealed partial class Replica(
     /// </summary>
     public HintStore? HintStore { get; set; }
 
-    /// <summary>The holds and notices on this node's keys. Plain reads and writes check them.</summary>
-    public HeldKeys Holds { get; init; } = null!;
-
     /// <summary>The versions that the cluster's log may lack; null if it has none.</summary>
     public OutsideVersions? Outside { get; init; }
 
@@ -105,7 +102,7 @@ internal sealed partial class Replica(
         Turns.Pending(place => place.Key.Span.StartsWith(prefix));
 
     /// <summary>Returns the numbers of keys that are being changed, of holds and of notices.</summary>
-    public IEnumerable<QueueReading> Queues() => [new("keys being changed", Turns.Count, null), .. Holds.Queues()];
+    public IEnumerable<QueueReading> Queues() => [new("keys being changed", Turns.Count, null)];
 
     /// <summary>
     /// Merges a container into this copy. <paramref name="completes"/>: true if the container was merged from so many owners that it lacks

@@ -15,8 +15,7 @@ namespace Toystore.Node.Copies;
 /// A batch of writes that are handed to the store together, without allocating containers. Each replaces the value of a plain copy (one
 /// with at most one version, <see cref="PlainContainer"/>), by the <see cref="CopyRules"/> of a single change. Only writes that need not
 /// wait can join. Nothing may be awaited between the first one and <see cref="WriteAsync"/>: until then the group holds the turns (per-key
-/// locks) of its copies, and no mark rises. Not thread-safe. Can be used again once a write has ended, and nobody needs the bytes that
-/// <see cref="TryChanged"/> has returned.
+/// locks) of its copies, and no mark rises. Not thread-safe. Can be used again once a write has ended.
 /// </summary>
 internal sealed class WriteGroup(
     Replica replica,
@@ -28,9 +27,7 @@ internal sealed class WriteGroup(
     Durability durability
 )
 {
-    /// <summary>The size of the largest value that can join, in bytes.</summary>
-    public const int ValueBytesMax = RecordFormat.SmallBytesMax - 1024;
-
+    private const int ValueBytesMax = RecordFormat.SmallBytesMax - 1024;
     private const int RecordsBytesMax = 64 * 1024;
 
     private readonly bool _reusesMemory = store.CopiesBatches;
@@ -38,7 +35,7 @@ internal sealed class WriteGroup(
     private readonly List<Part> _parts = [];
     private readonly Stack<StoreBatch> _spareBatches = [];
     private readonly List<ValueTask<StoreWrite>> _storing = []; // for each part
-    private readonly byte[] _peeked = new byte[RecordFormat.SmallBytesMax]; // the record that a write builds on, then its type
+    private readonly byte[] _peeked = new byte[RecordFormat.SmallBytesMax]; // the record that a write builds on
     private byte[] _records = []; // one after the other, as far as they fit; memory that is reused stays in the processor's cache
     private int _recordsBytes; // also of those that did not fit
     private ClusterSnapshot? _begun;
@@ -57,13 +54,10 @@ internal sealed class WriteGroup(
     private bool _hadHead;
     private bool _wasWhollyPacked;
 
-    /// <summary>The durability of all writes.</summary>
-    public Durability Durability => durability;
-
     /// <summary>The number of writes that have joined.</summary>
     public int Count => _members.Count;
 
-    /// <summary>Reserves capacity for writes that began under the given topology, and reads the clock for their dots.</summary>
+    /// <summary>Reserves capacity for writes that began under the given topology.</summary>
     public void Expect(int writes, ClusterSnapshot begun)
     {
         _expected = writes;
@@ -73,41 +67,7 @@ internal sealed class WriteGroup(
     }
 
     /// <summary>
-    /// Adds a write of a client, which gets a dot of this node. Returns false if it has to wait for anything, is refused, or is not
-    /// plain: nothing has changed then, and the caller must apply it on its own.
-    /// </summary>
-    public bool TryJoin(in StoreKey place, in PlainWrite write)
-    {
-        if (rules.Marks is { TakesNew: false } || !TryEnter(place))
-        {
-            return false;
-        }
-
-        var hasJoined = false;
-        try
-        {
-            hasJoined =
-                replica.HintStore?.HasInherited(place.Slot) != true
-                && TryRead(place)
-                && !_hadHead
-                && rules.TryApply(place, ref _copy, write, _begun!, _now)
-                && Add(
-                    place,
-                    _peeked.AsSpan(0, ContainerCodec.WriteType(write.Details?.ContentType, _peeked)),
-                    write.Value.Span,
-                    packed: default,
-                    isNew: true
-                );
-            return hasJoined;
-        }
-        finally
-        {
-            LeaveUnless(hasJoined);
-        }
-    }
-
-    /// <summary>
-    /// Adds a new write that another owner has sent, as the bytes of its container. Returns false if the caller must apply it on its
+    /// Adds a write that has arrived, as the bytes of its container. Returns false if the caller must apply it on its
     /// own.
     /// </summary>
     [SkipLocalsInit]
@@ -137,7 +97,7 @@ internal sealed class WriteGroup(
                 )
                 && !(_hadHead && replica.ReportsExpired(_tree, incoming.Dot)) // watchers need the value of that head
                 && rules.TryMerge(place, ref _copy, incoming, _begun!, _now)
-                && Add(place, ContainerCodec.TypeIn(container, incoming), container[^incoming.ValueLength..], packed, isNew: false);
+                && Add(place, ContainerCodec.TypeIn(container, incoming), container[^incoming.ValueLength..], packed);
             return hasJoined;
         }
         finally
@@ -184,30 +144,6 @@ internal sealed class WriteGroup(
 
     /// <summary>The outcome of a write, by the order in which they joined.</summary>
     public StoreWrite this[int index] => CollectionsMarshal.AsSpan(_members)[index].Outcome;
-
-    /// <summary>
-    /// Returns the bytes of a copy's container with a write, to be sent to other owners. False if the store has refused it at once.
-    /// </summary>
-    public bool TryChanged(int index, out ReadOnlyMemory<byte> container)
-    {
-        ref var member = ref CollectionsMarshal.AsSpan(_members)[index];
-        container = RecordFormat.ContainerIn(member.Record);
-        return member.State != State.Refused;
-    }
-
-    /// <summary>Returns the context for the answer to a client's write.</summary>
-    public VersionVector SeenByWriter(int index, WriteDetails write) =>
-        write.Covers != Coverage.Seen ? Decode(_members[index].Record).Context : write.Seen.With(_members[index].Newest);
-
-    /// <summary>
-    /// Returns the result of a client's write, in the form used for unbatched writes. <paramref name="ending"/>: the task that
-    /// <see cref="WriteAsync"/> returned; null if it completed synchronously.
-    /// </summary>
-    public LocalWrite Taken(int index, Task? ending)
-    {
-        var result = Decode(_members[index].Record);
-        return new LocalWrite(CopyRefusal.None, result, _members[index].Newest, StoredAsync(index, ending)) { Seen = result.Context };
-    }
 
     /// <summary>Resets the group, once all outcomes are known.</summary>
     public void Clear()
@@ -317,7 +253,7 @@ internal sealed class WriteGroup(
     private ReadOnlySpan<byte> PackedOfCopy() =>
         _copy.Packed.In(RecordFormat.ContainerIn(_earlier >= 0 ? _members[_earlier].Record : _peeked).Span);
 
-    private bool Add(in StoreKey place, ReadOnlySpan<byte> type, ReadOnlySpan<byte> value, ReadOnlySpan<byte> packed, bool isNew)
+    private bool Add(in StoreKey place, ReadOnlySpan<byte> type, ReadOnlySpan<byte> value, ReadOnlySpan<byte> packed)
     {
         var length = RecordFormat.LengthOf(_copy);
         var record = _records.Length - _recordsBytes >= length ? _records.AsMemory(_recordsBytes, length) : new byte[length];
@@ -342,9 +278,9 @@ internal sealed class WriteGroup(
 
         _turn!.InGroup = _members.Count;
         _members.Add(
-            new Member(_turn, record, isNew ? _copy.Dot : default, part)
+            new Member(_turn, record, part)
             {
-                Trace = TraceOf(place, tree, length, isNew),
+                Trace = TraceOf(place, tree, length),
                 FollowsWrite = followsWrite,
             }
         );
@@ -352,15 +288,15 @@ internal sealed class WriteGroup(
     }
 
     // Returns the follow-up work of the write being added, whose record has `length` bytes.
-    private Replica.WriteTrace TraceOf(in StoreKey place, in TreeChange tree, int length, bool isNew) =>
+    private Replica.WriteTrace TraceOf(in StoreKey place, in TreeChange tree, int length) =>
         new(place.Slot, tree.Key, ReplacesUnknown: false, UntidySlots.SweepableAt(_copy), Restores: false)
         {
             ShortLived = UntidySlots.BeginsShortLife(tree, _copy.Dot.Time) ? place.Key : default,
-            Change = replica.HasListeners ? ChangeOf(place, tree, length, isNew) : default,
+            Change = replica.HasListeners ? ChangeOf(place, tree, length) : default,
         };
 
-    private AppliedChange ChangeOf(in StoreKey place, in TreeChange tree, int length, bool isNew) =>
-        new(place.Key, _copy.Dot, _copy.Kind, isNew ? ChangeOrigin.Minted : ChangeOrigin.Arrived)
+    private AppliedChange ChangeOf(in StoreKey place, in TreeChange tree, int length) =>
+        new(place.Key, _copy.Dot, _copy.Kind, ChangeOrigin.Arrived)
         {
             HadHead = _hadHead,
             WasWhollyPacked = _wasWhollyPacked,
@@ -415,7 +351,7 @@ internal sealed class WriteGroup(
         }
         else
         {
-            // A write that the store refuses at once leaves no trace, and nobody has seen its dot.
+            // A write that the store refuses at once leaves no trace.
             var next = new KeyTurns<HeldContainer>.EncodedContent(member.Record, static record => new(Decode(record), Unknowing: false));
             member.Number = turns.Leave(member.Turn, written: null, member.State == State.Refused ? null : next);
         }
@@ -446,20 +382,9 @@ internal sealed class WriteGroup(
             var outcome = CollectionsMarshal.AsSpan(_parts)[member.Part].Outcome;
             member.Outcome =
                 member.ReplacedBy > 0 ? members[member.ReplacedBy].Outcome
-                : member.State == State.Underway ? replica.Finish(member.Turn, member.Number, outcome, member.Newest, member.Trace)
+                : member.State == State.Underway ? replica.Finish(member.Turn, member.Number, outcome, default, member.Trace)
                 : outcome;
         }
-    }
-
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<StoreWrite> StoredAsync(int index, Task? ending)
-    {
-        if (ending is not null)
-        {
-            await ending;
-        }
-
-        return _members[index].Outcome;
     }
 
     // The state of a write when its turn ended.
@@ -471,11 +396,10 @@ internal sealed class WriteGroup(
     }
 
     // One write of the group.
-    private struct Member(Turn turn, ReadOnlyMemory<byte> record, Dot newest, int part)
+    private struct Member(Turn turn, ReadOnlyMemory<byte> record, int part)
     {
         public readonly Turn Turn = turn;
         public readonly ReadOnlyMemory<byte> Record = record;
-        public readonly Dot Newest = newest; // none if it was minted elsewhere
         public readonly int Part = part;
         public Replica.WriteTrace Trace;
         public long Number;

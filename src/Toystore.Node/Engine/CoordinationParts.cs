@@ -98,7 +98,6 @@ internal sealed class CoordinationParts
             Check,
             Hedges,
             Reach,
-            OrderedWriteServices,
             ExtendedReadServices,
             QuorumWriteCallServices,
             Limits,
@@ -109,7 +108,7 @@ internal sealed class CoordinationParts
 
     public OwnCopies OwnCopies => field ??= new OwnCopies(Cluster, Replica, HintStore);
 
-    public StoreRefusals StoreRefusals => field ??= new StoreRefusals(Store, Serving, Time);
+    public StoreRefusals StoreRefusals => field ??= new StoreRefusals(Store, Serving);
 
     public WriteSpreader Spreader =>
         field ??= new WriteSpreader(
@@ -133,45 +132,15 @@ internal sealed class CoordinationParts
     public ReadCoordinator ReadCoordinator => field ??= new ReadCoordinator(Counters, Peers, Learner, Reader, OwnCopies, Wheel, Time);
 
     public WriteCoordinator WriteCoordinator =>
-        field ??= new WriteCoordinator(
-            Counters,
-            Replica,
-            Reach,
-            Learner,
-            Reader,
-            Spreader,
-            CounterWrites,
-            LastWriteQuestionServices,
-            OrderedWriteServices,
-            Limits,
-            Time
-        );
+        field ??= new WriteCoordinator(Replica, Reach, Learner, Reader, Spreader, CounterWrites, Limits);
 
     public ReadRouter ReadRouter => field ??= new ReadRouter(Counters, Peers, Choice, Reach, Learner, ReadCoordinator, Time);
 
     public WriteRouter WriteRouter =>
-        field ??= new WriteRouter(
-            Cluster,
-            Counters,
-            Peers,
-            Choice,
-            Reach,
-            Learner,
-            StoreRefusals,
-            WriteCoordinator,
-            Limits,
-            Time
-        );
+        field ??= new WriteRouter(Counters, Peers, Choice, Reach, Learner, StoreRefusals, WriteCoordinator, Time);
 
-    public BatchCallsServices BatchCallsServices => field ??= new(Cluster, Peers, Hedges, Choice, Reach, Wheel, Time);
-
-    public CommitServices CommitServices =>
-        field ??= new(Replica, Followers, Reach, StoreRefusals, Spreader, BatchCallsServices, Limits, Wheel, Time);
-
-    public LastWriteQuestionServices LastWriteQuestionServices =>
-        field ??= new(Peers, Replica, Check, Hedges, Choice, Reach, ExtraOwner, Wheel, Time);
-
-    public OrderedWriteServices OrderedWriteServices => field ??= new(Peers, Replica, Limits, Time);
+    public SetWriter SetWriter =>
+        field ??= new SetWriter(Cluster, Peers, Replica, Followers, Reach, StoreRefusals, Spreader, Limits, Wheel, Time);
 
     public ExtendedReadServices ExtendedReadServices => field ??= new(Cluster, Peers, Replica, Reach, Wheel, Time);
 

@@ -53,7 +53,6 @@ internal sealed class CopyParts
             Known = Known,
             Life = Life,
             Outside = Outside,
-            Holds = new HeldKeys( basis.Random, basis.Wheel, seams.Time),
         };
         HintLimits = new HintLimits(options.HintBytesMax, options.HintAgeMax, options.HintBytesPerSecond);
         Hints = new HintStore(seams.Store, Mint, rules, HintLimits, basis.Counters, seams.Time, seams.Log);
@@ -75,7 +74,6 @@ internal sealed class CopyParts
                 Mint.Abandon(Mint.Actor, "a record is lost, so earlier comparisons with other owners no longer hold");
             }
         };
-        Replica.Holds.IsBeingWritten = Replica.IsBeingWritten;
         Replica.HintStore = Hints;
 
         // A stand-in that used to own a slot may still have a copy of the key, and its writes must build on that copy.
@@ -178,7 +176,6 @@ internal sealed class CopyParts
             await Positions.LoadAsync(Known.KnownOf(SlotSet.OwnedBy(_cluster.Now.Whole.Ring, _cluster.Now.Self)), cancellationToken);
         }
 
-        Replica.Holds.Load(_cluster.Now);
         if (recordLossReason is null)
         {
             await Floors.LoadAsync(cancellationToken);

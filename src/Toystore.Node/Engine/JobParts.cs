@@ -43,7 +43,7 @@ internal sealed class JobParts
             parts.Cluster,
             parts.Reach,
             parts.Reader,
-            parts.CommitServices,
+            parts.SetWriter,
             parts.Limits,
             parts.Time,
             Local,
@@ -100,6 +100,7 @@ internal sealed class JobParts
             requests.Router,
             Log.Pipeline
         );
+        Log.Pipeline.RouteAgain = Commands.RouteAsync;
         copies.Replica.Applied += NoteApplied;
         if (seams.Meter is { } meter)
         {
@@ -148,7 +149,7 @@ internal sealed class JobParts
             new KeyOpener(reader, Cache, loader, parts.Wheel, time),
             reader,
             new ChangeWriter(
-                parts.CommitServices,
+                parts.SetWriter,
                 Cache,
                 Tidier,
                 copies.Floors,

@@ -23,7 +23,7 @@ internal sealed partial class PeerService
 
         try
         {
-            return await AnswerAllAsync(snapshot, call, cancellationToken);
+            return await AnswerAsync(snapshot, call, cancellationToken);
         }
         finally
         {

@@ -4,8 +4,8 @@ using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
 using Toystore.Storage;
 using Toystore.Tasks;
 
@@ -17,18 +17,18 @@ internal sealed partial class PeerService
     private static readonly PeerReply Stored = new PeerReply.Stored(default(HybridTime));
 
     // Step 7 of a PUT (quorum-requests.md): another owner merges the write into its copy.
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<PeerReply> StoreAsync(PeerRequest.Store write, ulong since)
-    {
-        var place = StoreKey.Data(write.Key);
-        var watch = Holds.Watch(place.Slot);
-        var local = await copies.Replica.MergeAsync(write.Key, write.Container, write.Durability, write.Completes, ArrivalOf(write, since));
-        var reply = ReplyTo(write, local, await local.Stored);
+    private ValueTask<PeerReply> StoreAsync(PeerRequest.Store write, ulong since) =>
+        ReplyToAsync(write, copies.Replica.MergeAsync(write.Key, write.Container, write.Durability, write.Completes, ArrivalOf(write, since)));
 
-        // The sender retries after these two refusals, so the write's notice must stay.
-        return reply is PeerReply.Stale or PeerReply.StaleEpoch
-            ? reply
-            : WithVerdict(reply, place, write.Notice, watch, PlainOrder.IsLast(write.Container, local.Result));
+    private async ValueTask<PeerReply> StoreAsync(
+        ClusterSnapshot snapshot,
+        PeerCall call,
+        PeerRequest.Many many,
+        CancellationToken cancellationToken
+    )
+    {
+        var storing = many.Each.Select(each => AnswerAsync(snapshot, call with { Request = each }, cancellationToken).AsTask());
+        return new PeerReply.Many(await Task.WhenAll(storing));
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -52,25 +52,6 @@ internal sealed partial class PeerService
             first.Durability
         );
         return ReplyTo(first, local.Each[0], await local.FinishAsync());
-    }
-
-    // Ends the notice that announced a plain write, once the disk has answered. The verdict in the reply says whether this owner counts
-    // towards the quorum, which it does only if no round can have missed the write here (docs/protocols/holds.md, rule 4).
-    private PeerReply WithVerdict(PeerReply reply, in StoreKey place, ulong notice, HoldWatch watch, bool isLast)
-    {
-        if (notice == 0)
-        {
-            return reply;
-        }
-
-        var verdict = Holds.Judge(place, notice, watch, isLast);
-        return reply is PeerReply.Stored ? PeerReply.Stored.Of(verdict) : reply;
-    }
-
-    private PeerReply.Here Withdraw(PeerRequest.Withdraw notice)
-    {
-        Holds.EndNotice(StoreKey.Data(notice.Key), notice.Notice);
-        return PeerReply.Here.Instance;
     }
 
     private static bool AreDistinctIn(Slot slot, Key[] keys)
@@ -119,7 +100,6 @@ internal sealed partial class PeerService
         {
             Since = since,
             IsOffer = write.IsOffer,
-            IsNext = write.IsNext,
         };
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]

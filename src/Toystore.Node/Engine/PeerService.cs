@@ -93,7 +93,7 @@ internal sealed partial class PeerService(
 
         return IsForwardedWrite(call.Request)
             ? AnswerForwardedAsync(snapshot, call, cancellationToken)
-            : AnswerAllAsync(snapshot, call, cancellationToken);
+            : AnswerAsync(snapshot, call, cancellationToken);
     }
 
     // True for anti-entropy, repair, the pacing of hints, and voters. They wait neither for a newer topology nor for this node to serve
@@ -104,16 +104,14 @@ internal sealed partial class PeerService(
     private static bool IsAwaitedByClient(PeerRequest request) =>
         request
             is PeerRequest.ReadDigest
-                or PeerRequest.ReadLast
                 or PeerRequest.Store
-                or PeerRequest.StorePlain
                 or PeerRequest.StoreTogether
                 or PeerRequest.ReadContainer
                 or PeerRequest.Many;
 
     private static bool IsForwardedWrite(PeerRequest request) =>
         request
-            is PeerRequest.CoordinateWrite or PeerRequest.Merge or PeerRequest.Many { Each: [PeerRequest.CoordinateWrite, ..] };
+            is PeerRequest.CoordinateWrite or PeerRequest.Merge;
 
     // Returns null for a request that depends on the topology.
     private PeerReply? AnswerUnderAnyTopology(ClusterSnapshot snapshot, in PeerCall call) =>
@@ -138,24 +136,12 @@ internal sealed partial class PeerService(
         return PeerReply.Here.Instance;
     }
 
-    private ValueTask<PeerReply> AnswerAllAsync(ClusterSnapshot snapshot, in PeerCall call, CancellationToken cancellationToken) =>
-        call.Request switch
-        {
-            PeerRequest.Many many => AnswerAsync(snapshot, call, many, cancellationToken),
-            PeerRequest.StorePlain { Durability: Durability.Os } => AnswerAsManyAsync(snapshot, call, cancellationToken),
-            _ => AnswerAsync(snapshot, call, cancellationToken),
-        };
-
     private ValueTask<PeerReply> AnswerAsync(ClusterSnapshot snapshot, in PeerCall call, CancellationToken cancellationToken) =>
         call.Request switch
         {
-            PeerRequest.ReadContainer read => Fence(snapshot, call, read.Key, owns: true) ?? ReadContainerAsync(read, cancellationToken),
-            PeerRequest.ReadDigest read => ReadVersionsAsync(snapshot, call, read, cancellationToken),
-            PeerRequest.ReadLast read => ReadVersionsAsync(snapshot, call, read, cancellationToken),
-            PeerRequest.Withdraw notice => new ValueTask<PeerReply>(Withdraw(notice)),
-            PeerRequest.StorePlain plain => plain.ToStore() is { } write
-                ? AnswerAsync(snapshot, call with { Request = write with { Notice = plain.Notice } }, cancellationToken)
-                : new ValueTask<PeerReply>(new PeerReply.Failed("the bytes of a write are not a container with one version")),
+            PeerRequest.ReadContainer read => Fence(snapshot, call, read.Key, owns: true) ?? ReadContainerAsync(read.Key, cancellationToken),
+            PeerRequest.ReadDigest read => Fence(snapshot, call, read.Key, owns: true) ?? ReadDigestAsync(read.Key, cancellationToken),
+            PeerRequest.Many many => StoreAsync(snapshot, call, many, cancellationToken),
             PeerRequest.Store { For: var target } write when target != default => Fence(snapshot, call, write.Key, owns: false)
                 ?? KeepAsync(snapshot, write),
             PeerRequest.Store write => Fence(snapshot, call, write.Key, owns: true)

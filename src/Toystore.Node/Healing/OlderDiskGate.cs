@@ -61,9 +61,8 @@ internal sealed class OlderDiskGate(
         request switch
         {
             PeerRequest.OfCut => true,
-            PeerRequest.ReadContainer or PeerRequest.ReadDigest or PeerRequest.ReadValue or PeerRequest.ReadLast => true,
+            PeerRequest.ReadContainer or PeerRequest.ReadDigest => true,
             PeerRequest.ScanElements or PeerRequest.ScanKeys or PeerRequest.ScanNames or PeerRequest.ScanSlots => true,
-            PeerRequest.Many many => many.Each.Any(ReliesOnDisk),
             PeerRequest.Rounds(var message) => RoundsCodec.ReadRequest(message) is RoundsRequest.Begin,
             _ => false,
         };
@@ -233,7 +232,7 @@ internal sealed class OlderDiskGate(
         private static async ValueTask<PeerReply> MarkUnverifiedAsync(ValueTask<PeerReply> answering)
         {
             var reply = await answering;
-            return reply is PeerReply.OfCopy or PeerReply.Many or PeerReply.Keys
+            return reply is PeerReply.Held or PeerReply.HeldDigest or PeerReply.Keys
                 ? reply with
                 {
                     IsUnverified = true,

@@ -15,7 +15,7 @@ namespace Toystore.Node.Merging;
 
 /// <summary>Stores the changes of a merged operation as writes with a sloppy quorum, and then announces them.</summary>
 internal sealed class ChangeWriter(
-    CommitServices commits,
+    SetWriter setWriter,
     CollectionCache cache,
     CollectionTidier tidier,
     SlotFloors floors,
@@ -97,7 +97,7 @@ internal sealed class ChangeWriter(
         {
             var writes = plan.Writes.GetRange(stored, CountFitting(plan.Writes, stored));
             var set = SetOf(slot, writes, stored == 0 ? beginBy : null, isKnown);
-            attempt = await Commit.OfOneAsync(commits, cluster, set);
+            attempt = await setWriter.WriteAsync(cluster, set);
             foreach (var (planned, dot) in writes.Zip(set.Dots))
             {
                 planned.Element?.Dot = dot;
@@ -158,7 +158,7 @@ internal sealed class ChangeWriter(
         {
             await Task.Yield();
             var set = SetOf(slot, [.. some], beginBy: null, isKnown: null);
-            if ((await Commit.OfOneAsync(commits, cluster, set)).Outcome is not WriteOutcome.Done)
+            if ((await setWriter.WriteAsync(cluster, set)).Outcome is not WriteOutcome.Done)
             {
                 return;
             }

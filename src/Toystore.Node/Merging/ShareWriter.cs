@@ -22,7 +22,7 @@ namespace Toystore.Node.Merging;
 internal sealed class ShareWriter(
     OpenShares shares,
     CounterWrites counters,
-    CommitServices commits,
+    SetWriter setWriter,
     Reach reach,
     ChangeStreams streams,
     CurrentCluster current,
@@ -92,7 +92,7 @@ internal sealed class ShareWriter(
         var value = counter.With(shares.Next(key, counter, amount, now)).ToValue();
         var write = new ClientWrite(value, record.Context, Coverage.Seen, null, default) { Kind = ValueKind.Counter };
         var set = new WriteSet([StoreKey.Data(key)], [write], options) { BeginBy = deadline, Deadline = deadline };
-        var attempt = await Commit.OfOneAsync(commits, cluster, set);
+        var attempt = await setWriter.WriteAsync(cluster, set);
         if (attempt.Outcome is not WriteOutcome.Done done)
         {
             return attempt;

@@ -28,10 +28,6 @@ internal readonly record struct OutgoingRequest(ulong Id, Epoch Epoch, Deadline 
 /// </summary>
 internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
 {
-    // A batch of this size is sent without waiting for the end of the socket loop's iteration, so that the peer can work on it while this
-    // node builds the next batch.
-    private const int EagerBytesMin = 2 << 10;
-
     private readonly Lock _gate = new(); // guards all fields below
     private readonly Signal _work = new();
     private FrameWriter _filling = new();
@@ -91,11 +87,7 @@ internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
             }
         }
 
-        if (request is PeerRequest.Many && sizeBound >= EagerBytesMin && _loopWire is { } wire)
-        {
-            FlushHere(wire);
-        }
-        else if (wake)
+        if (wake)
         {
             _work.Set();
         }

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
@@ -6,7 +5,6 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
-using Toystore.Tasks;
 
 namespace Toystore.Node.Requests;
 
@@ -30,17 +28,6 @@ internal sealed class ReadRouter(
     /// </summary>
     public const double QuorumShare = 0.75;
 
-    /// <summary>Returns the options of a Redis client's read under the cluster's settings.</summary>
-    public static ReadOptions OptionsOfRedis(ClusterSnapshot snapshot, Key key, ReadOptions options)
-    {
-        if (snapshot.RefusesWithoutMajority)
-        {
-            options = options with { Sloppy = false };
-        }
-
-        return options.R is null && PlainOrder.AppliesTo(snapshot, Slot.Of(key), key) ? options : options with { IsOrdered = false };
-    }
-
     /// <summary>
     /// Coordinates the read here if this node owns the slot in any stage of a move. Otherwise forwards the read to an owner.
     /// </summary>
@@ -54,60 +41,6 @@ internal sealed class ReadRouter(
         snapshot.PositionOfSelf(Slot.Of(key)) >= 0
             ? readCoordinator.ReadAsync(snapshot, key, options, deadline, cancellationToken)
             : ForwardReadAsync(snapshot, key, options, deadline, cancellationToken);
-
-    /// <summary>Reads in order with rounds. This node asks the owners itself, and forwards only a read that falls back.</summary>
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<ReadOutcome> ReadInOrderAsync(
-        ClusterSnapshot snapshot,
-        Key key,
-        ReadOptions options,
-        Deadline deadline,
-        CancellationToken cancellationToken
-    )
-    {
-        var slot = Slot.Of(key);
-        var mayForward = options.Sloppy != false && !snapshot.Owns(slot);
-        if (!mayForward || !reach.LacksMajority(snapshot, slot))
-        {
-            var outcome = await readCoordinator.ReadAsync(snapshot, key, options, deadline, cancellationToken);
-            if (outcome.StandIns > 0)
-            {
-                counters.CountFallback();
-            }
-
-            if (!mayForward || !reach.MayFallBack(key, outcome) || deadline.HasPassed(time))
-            {
-                return outcome;
-            }
-        }
-
-        counters.CountFallback();
-        return await ForwardReadAsync(snapshot, key, options with { IsOrdered = false }, deadline, cancellationToken);
-    }
-
-    /// <summary>Asks the voters that may have a majority although this node has none.</summary>
-    public async ValueTask<ReadOutcome> ReadThroughVoterAsync(
-        ClusterSnapshot snapshot,
-        Key key,
-        ReadOptions options,
-        Deadline deadline,
-        CancellationToken cancellationToken
-    )
-    {
-        var slot = Slot.Of(key);
-        foreach (var voter in reach.RelayVoters(snapshot, slot))
-        {
-            var strict = new PeerRequest.CoordinateRead(key, options with { Sloppy = false, IsOrdered = false });
-            var soon = Deadline.After(deadline.Remaining(time) / 2, time);
-            var reply = await peers.CallAsync(voter, snapshot.EpochOf(slot), strict, soon, cancellationToken);
-            if (reply is PeerReply.Read { Outcome: not (ReadOutcome.Unavailable or ReadOutcome.Overloaded) } read)
-            {
-                return read.Outcome;
-            }
-        }
-
-        return NoVoters(snapshot, key);
-    }
 
     /// <summary>
     /// Answers a read that has missed its quorum, if it accepts a stale answer. One with R = 1 always does: if it can reach no owner, and
@@ -126,7 +59,6 @@ internal sealed class ReadRouter(
         if ((takesAnyCopy || reach.AcceptsStale(options)) && reach.GivesUpVoters(snapshot, slot))
         {
             snapshot = snapshot.Fallback;
-            options = options with { IsOrdered = false };
             var soon = Deadline.After(deadline.Remaining(time) * QuorumShare, time);
             var outcome = await readCoordinator.ReadAsync(snapshot, key, options, soon, cancellationToken);
             if (outcome is not ReadOutcome.Unavailable)
@@ -198,7 +130,4 @@ internal sealed class ReadRouter(
             IsTransient = !reach.LacksReaders(snapshot, slot, needed),
         };
     }
-
-    private static ReadOutcome.Unavailable NoVoters(ClusterSnapshot snapshot, Key key) =>
-        new(snapshot.Ring.QuorumsOf(Slot.Of(key)).Reads, 0, "Too few of the key's voters, and of its owners in this region, are up.");
 }

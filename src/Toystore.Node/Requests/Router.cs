@@ -59,9 +59,9 @@ internal sealed class Router(
 
         try
         {
-            if (options.IsOrdered)
+            if (options.IsOfRedis && snapshot.RefusesWithoutMajority)
             {
-                options = ReadRouter.OptionsOfRedis(snapshot, key, options);
+                options = options with { Sloppy = false };
             }
 
             var began = time.GetTimestamp();
@@ -74,21 +74,17 @@ internal sealed class Router(
                 var needed = options.R ?? current.Now.Topology.Quorums.Reads;
                 outcome = new ReadOutcome.Unavailable(needed, 0, whyNotServing) { IsTransient = true };
             }
-            else if (Ways is not null && !isLocal)
+            else if (isLocal)
             {
-                outcome = await Ways.ReadAsync(snapshot, key, options, deadline, cancellationToken);
-            }
-            else if (acceptsStale && reach.SkipsVoters(snapshot, Slot.Of(key)))
-            {
-                outcome = await readRouter.ReadThroughVoterAsync(snapshot, key, options, deadline, cancellationToken);
-            }
-            else if (options.IsOrdered)
-            {
-                outcome = await readRouter.ReadInOrderAsync(snapshot, key, options, deadline, cancellationToken);
+                outcome = await readRouter.ReadAsync(snapshot, key, options, deadline, cancellationToken);
             }
             else
             {
-                outcome = await readRouter.ReadAsync(snapshot, key, options, deadline, cancellationToken);
+                outcome = await Ways!.ReadAsync(snapshot, key, options, deadline, cancellationToken);
+                if (outcome is ReadOutcome.Unavailable && current.Now.For(key) is { View: OwnerView.Local } justLocal)
+                {
+                    outcome = await readRouter.ReadAsync(justLocal, key, options, deadline, cancellationToken);
+                }
             }
 
             if (serving.Doubt is null && reach.MayFallBack(key, outcome))

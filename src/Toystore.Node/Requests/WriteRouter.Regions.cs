@@ -1,8 +1,5 @@
-using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
-using Toystore.Node.Peers.Messages;
-using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Requests;
 
@@ -21,14 +18,13 @@ internal sealed partial class WriteRouter
     private async ValueTask<WriteAttempt> WriteThroughVoterOrInRegionAsync(RoutedWrite write)
     {
         var (snapshot, slot, _, _, options, _) = write;
-        var voters = options.Order == WriteOrder.None ? [] : reach.RelayVoters(snapshot, slot);
-        foreach (var voter in voters)
+        foreach (var voter in reach.RelayVoters(snapshot, slot))
         {
-            var strict = options with { Sloppy = false, Order = WriteOrder.Required };
+            var strict = options with { Sloppy = false };
             var (attempt, _) = await AskToWriteAsync(voter, write with { Options = strict });
             if (!MayTryAnother(attempt))
             {
-                return attempt.Outcome.Is(RefusalCode.Held) && !options.IsOfRedis ? await WriteHeldAsync(write) : attempt;
+                return attempt;
             }
         }
 

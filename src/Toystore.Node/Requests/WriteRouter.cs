@@ -14,7 +14,6 @@ namespace Toystore.Node.Requests;
 /// owner can be reached, the first stand-in that can be does, so that readers find the write (§4.6).
 /// </summary>
 internal sealed partial class WriteRouter(
-    CurrentCluster current,
     NodeCounters counters,
     IPeers peers,
     PeerChoice peerChoice,
@@ -22,7 +21,6 @@ internal sealed partial class WriteRouter(
     TopologyLearner learner,
     StoreRefusals storeRefusals,
     WriteCoordinator writeCoordinator,
-    NodeLimits limits,
     TimeProvider time
 )
 {
@@ -31,11 +29,6 @@ internal sealed partial class WriteRouter(
     public async ValueTask<WriteAttempt> RouteWriteAsync(RoutedWrite write)
     {
         // Step 2 of a PUT (quorum-requests.md): an owner coordinates it, this node if it is one.
-        if (write.Options.IsOfRedis && write.Snapshot.RefusesWithoutMajority)
-        {
-            write = write with { Options = write.Options with { Order = WriteOrder.Required, Sloppy = false } };
-        }
-
         var (snapshot, slot, key, _, options, _) = write;
         if (options.DependsOnValue && snapshot.View == OwnerView.Local)
         {
@@ -48,15 +41,13 @@ internal sealed partial class WriteRouter(
         }
 
         var attempt = await WriteAtOwnerAsync(write);
-        var lacksOwners =
-            attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable, IsTransient: false }
-            && !attempt.Outcome.Is(RefusalCode.Held);
+        var lacksOwners = attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable, IsTransient: false };
         if (lacksOwners && reach.GivesUpVoters(snapshot, slot) && MayWriteInRegion(snapshot, slot, options))
         {
             return await WriteInRegionAsync(write);
         }
 
-        return attempt.Outcome.Is(RefusalCode.Held) && !options.IsOfRedis ? await WriteHeldAsync(write) : attempt;
+        return attempt;
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -76,7 +67,7 @@ internal sealed partial class WriteRouter(
         }
 
         // An owner whose own store accepts no writes lets another one coordinate: others may well have room.
-        return await ForwardInOrderAsync(write, refused);
+        return await ForwardWriteAsync(write, refused);
     }
 
     private static bool IsUnwritable(WriteAttempt attempt) =>
@@ -84,8 +75,7 @@ internal sealed partial class WriteRouter(
 
     // True if a coordinator has done nothing, and another one may do better.
     private static bool MayTryAnother(WriteAttempt attempt) =>
-        IsUnwritable(attempt)
-        || (attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } && !attempt.Outcome.Is(RefusalCode.Held));
+        IsUnwritable(attempt) || attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable };
 
     private async ValueTask<WriteAttempt> ForwardWriteAsync(RoutedWrite write, WriteOutcome? refused)
     {
@@ -112,11 +102,7 @@ internal sealed partial class WriteRouter(
                 return attempt;
             }
 
-            if (!refused.Is(RefusalCode.NoMajority))
-            {
-                refused = attempt.Outcome;
-            }
-
+            refused = attempt.Outcome;
             anyReached |= wasReached;
         }
 
@@ -154,10 +140,7 @@ internal sealed partial class WriteRouter(
                 return attempt;
             }
 
-            if (!refused.Is(RefusalCode.NoMajority))
-            {
-                refused = attempt.Outcome;
-            }
+            refused = attempt.Outcome;
         }
 
         return refused ?? storeRefusals.Unwritable();

@@ -24,6 +24,7 @@ internal sealed class ConnectionRuns
     private RunWay? _way; // null while the run has no request about keys
     private bool _hasKeylessWrite;
     private bool _hasLoneRequest;
+    private bool _isClosed; // by a postponed request, which a later one would overtake
     private int _followingGets;
 
     [Flags]
@@ -41,7 +42,7 @@ internal sealed class ConnectionRuns
     public bool HoldsBackMessages => _way is not null || _hasKeylessWrite;
 
     /// <summary>True if a <c>GET</c> should join the run as an operation, since the next write would wait for a gathered one.</summary>
-    public bool TakesGetAlong => _way == RunWay.Log && !HasPostponed && _followingGets < FollowingGetsMax;
+    public bool TakesGetAlong => _way == RunWay.Log && !_isClosed && _followingGets < FollowingGetsMax;
 
     /// <summary>True if a request cannot join the run.</summary>
     public bool MustWait(in RunRequest request)
@@ -51,7 +52,7 @@ internal sealed class ConnectionRuns
             return false;
         }
 
-        if (_way != request.Way || HasPostponed)
+        if (_way != request.Way || _isClosed)
         {
             return true;
         }
@@ -72,6 +73,7 @@ internal sealed class ConnectionRuns
     /// <summary>Adds a request to the run. <paramref name="isPostponed"/>: true if it begins when all earlier ones have ended.</summary>
     public void Add(in RunRequest request, bool isPostponed = false)
     {
+        _isClosed |= isPostponed && (_way, request.Way) is not (RunWay.Quorum, RunWay.Quorum);
         _way = request.Way;
         _hasLoneRequest |= request.IsAloneOnKeys;
         _followingGets = request.Words.Is(0, "GET"u8) ? _followingGets + 1 : 0;
@@ -103,6 +105,7 @@ internal sealed class ConnectionRuns
         _way = null;
         _hasKeylessWrite = false;
         _hasLoneRequest = false;
+        _isClosed = false;
         _followingGets = 0;
         HasPostponed = false;
     }

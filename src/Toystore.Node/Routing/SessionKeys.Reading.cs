@@ -43,7 +43,7 @@ internal sealed partial class SessionKeys
     private static bool Exists(ReadOutcome outcome) => outcome is ReadOutcome.Found or ReadOutcome.Invalid { IsCollection: true };
 
     private ReadOptions OptionsToRead(bool hasRoom) =>
-        client.R is null && !hasRoom ? OrderedRead : OrderedRead with { R = client.R, HasRoom = hasRoom };
+        client.R is null && !hasRoom ? RedisRead : RedisRead with { R = client.R, HasRoom = hasRoom };
 
     private void CountLookup(ReadOutcome outcome)
     {

@@ -17,7 +17,7 @@ internal sealed partial class SessionKeys
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<Reply?> SetAsync(Key key, Value? value)
     {
-        var options = client.W is { } w ? Write with { W = w } : OrderedWrite;
+        var options = client.W is { } w ? Write with { W = w } : RedisWrite;
         var outcome = value is { } given ? await store.PutAsync(key, given, options) : await store.DeleteAsync(key, options);
         return outcome is WriteOutcome.Done ? null : Errors.Of(outcome);
     }

@@ -24,8 +24,8 @@ internal sealed partial class SessionKeys(
     private const int BetweenYields = 16;
     private static readonly ReadOptions Read = new() { Policy = ConflictPolicy.LastWriteWins, OmitsContext = true };
     private static readonly WriteOptions Write = new() { Policy = ConflictPolicy.LastWriteWins, OmitsContext = true };
-    private static readonly ReadOptions OrderedRead = Read with { IsOrdered = true };
-    private static readonly WriteOptions OrderedWrite = Write with { IsOfRedis = true };
+    private static readonly ReadOptions RedisRead = Read with { IsOfRedis = true };
+    private static readonly WriteOptions RedisWrite = Write with { IsOfRedis = true };
 
     /// <summary>The client.</summary>
     public ClientState Client => client;

@@ -10,7 +10,12 @@ namespace Toystore.Node.Running;
 /// <summary>Runs an operation once, on the keys that are open. It never waits, and undoes an operation that cannot reply.</summary>
 internal sealed class Execution(CurrentCluster cluster, NodeCounters counters, Action<string, List<ScriptRefusal>> noteRefusals)
 {
-    private static readonly Reply JustLocal = Errors.Of(ErrorCause.Busy, "The key has just become local; nothing was done. Try again.");
+    /// <summary>The reply to an operation on a local key, which only a node with an older topology sends.</summary>
+    public static readonly Reply JustLocal = Errors.Of(ErrorCause.Busy, "The key has just become local; nothing was done. Try again.") with
+    {
+        Code = RefusalCode.JustLocal,
+    };
+
     private static readonly Reply NoCache = new Reply.Error("ERR The key is in no cache; nothing was done.");
     private static readonly Reply UnknownUser = Errors.Of(
         ErrorCause.Busy,

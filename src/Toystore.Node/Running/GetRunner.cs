@@ -4,6 +4,7 @@ using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
 using Toystore.Node.Requests;
 using Toystore.Storage;
 
@@ -12,7 +13,7 @@ namespace Toystore.Node.Running;
 /// <summary>
 /// Answers <see cref="GatheredGets"/> at the leader. A key that is not in memory is read from its own copy, and not kept.
 /// </summary>
-internal sealed class GetRunner(HotKeys keys, KeyLoader loader, Owner own, IStore store)
+internal sealed class GetRunner(CurrentCluster cluster, HotKeys keys, KeyLoader loader, Owner own, IStore store)
 {
     private readonly ArrayBufferWriter<byte> _reply = new();
     private readonly byte[] _record = new byte[RecordFormat.SmallBytesMax];
@@ -27,7 +28,7 @@ internal sealed class GetRunner(HotKeys keys, KeyLoader loader, Owner own, IStor
         var isLoading = false;
         foreach (var key in _keys)
         {
-            if (_reply.WrittenCount >= GatheredGets.ReplyBytesMax)
+            if (_reply.WrittenCount >= GatheredGets.ReplyBytesMax || cluster.Now.IsLocal(key.Span))
             {
                 to.Count(GatheredGets.Unread);
                 continue;

@@ -4,6 +4,7 @@ using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
@@ -13,6 +14,7 @@ namespace Toystore.Node.Running;
 /// <summary>Runs the <see cref="RecordCommands"/> at the leader.</summary>
 internal sealed class RecordRunner(
     NodeId self,
+    CurrentCluster cluster,
     Workspace workspace,
     HotKeys keys,
     KeyLoader loader,
@@ -33,6 +35,7 @@ internal sealed class RecordRunner(
         var request = batch.Jobs[index].Commands[0];
         return Job.CommandOf(request).Name switch
         {
+            NodeCommands.Read or NodeCommands.Write when cluster.Now.IsLocal(request.Word(1)) => Execution.JustLocal,
             NodeCommands.Read => Read(request),
             NodeCommands.Values => gets.Run(request[1], workspace.Now, mayWait: !batch.IsAlone),
             NodeCommands.Write => Write(request),

@@ -32,9 +32,6 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
     [ThreadStatic]
     private static Queue<Action>? _endingActions; // null unless the thread runs the actions after an iteration
 
-    [ThreadStatic]
-    private static Queue<Action>? _afterNextIteration; // null unless the thread goes on serving its loop
-
     private readonly Epoll _epoll = new();
     private readonly ConcurrentDictionary<long, WatchedSocket> _sockets = new();
     private readonly ConcurrentQueue<Step> _steps = new(); // a few for each socket, and for each request that is under way
@@ -71,23 +68,11 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
         return _afterIteration is not null;
     }
 
-    /// <summary>True while the current thread is in an iteration or is ending one, so that <see cref="Last"/> may be awaited.</summary>
-    public static bool IsAtWork => (_afterIteration ?? _endingActions) is not null;
-
     /// <summary>
     /// An awaitable that resumes at the end of the current thread's iteration, after all actions deferred so far. Unlike
     /// <see cref="EndOfIteration"/>, it also waits if the thread is already running those actions.
     /// </summary>
     public static IterationEnd Last => new(always: true);
-
-    /// <summary>
-    /// Has the current thread run an action after its next iteration, which begins within a millisecond. Returns false if it has none.
-    /// </summary>
-    public static bool TryRunAfterNextIteration(Action action)
-    {
-        _afterNextIteration?.Enqueue(action);
-        return _afterNextIteration is not null;
-    }
 
     /// <summary>
     /// An awaitable that resumes at the end of the current thread's iteration, after the actions deferred so far. Outside an iteration it
@@ -197,15 +182,11 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
     {
         Span<int> events = stackalloc int[EventsMax * Epoll.EventLength];
         var afterIteration = new Queue<Action>();
-        var afterNext = _afterNextIteration = [];
         while (Thread.CurrentThread == _thread)
         {
             Volatile.Write(ref _progress, (_progress | 1) + 1); // the next even number: waiting
             Interlocked.Exchange(ref _isAsleep, true);
-            var waitMilliseconds =
-                !_steps.IsEmpty || !_unfinished.IsEmpty ? 0
-                : afterNext.Count > 0 ? 1
-                : Timeout.Infinite;
+            var waitMilliseconds = _steps.IsEmpty && _unfinished.IsEmpty ? Timeout.Infinite : 0;
             var count = _epoll.Wait(events, waitMilliseconds);
             Volatile.Write(ref _isAsleep, false);
             Volatile.Write(ref _progress, _progress | 1);
@@ -223,26 +204,18 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
                 socket.Readable.Set();
             }
 
-            TakeSteps(afterIteration, afterNext, StepsMax);
+            TakeSteps(afterIteration, StepsMax);
         }
-
-        _afterNextIteration = null;
-        TakeSteps(afterIteration, afterNext, left: 0);
 
         Interlocked.Decrement(ref _threads);
         _epoll.Wake(); // the replacement thread may be asleep although this thread has cleared _isAsleep, so Add would not wake it
     }
 
-    private void TakeSteps(Queue<Action> afterIteration, Queue<Action> afterNext, int left)
+    private void TakeSteps(Queue<Action> afterIteration, int left)
     {
         var clean = ExecutionContext.Capture()!;
         do
         {
-            while (afterNext.TryDequeue(out var action))
-            {
-                afterIteration.Enqueue(action);
-            }
-
             using var writes = GatheredWrites.Begin();
             _afterIteration = afterIteration;
             for (; left > 0 && afterIteration.Count < ActionsOfIterationMax && _steps.TryDequeue(out var step); left--)

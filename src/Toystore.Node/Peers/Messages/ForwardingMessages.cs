@@ -1,6 +1,5 @@
 using Toystore.Core;
 using Toystore.Core.Bytes;
-using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 
 namespace Toystore.Node.Peers.Messages;
@@ -32,28 +31,8 @@ internal abstract partial record PeerRequest
     /// </summary>
     public sealed record CoordinateWrite(Key Key, Value? Value, WriteOptions Options) : PeerRequest
     {
-        /// <summary>The options of writes that may be carried out together, where the last write wins.</summary>
-        public static readonly WriteOptions Plain = new() { Policy = ConflictPolicy.LastWriteWins };
-
-        private const int FallsBackFlag = 16;
-
-        private static readonly WriteOptions PlainExpected = Plain with { Order = WriteOrder.Expected };
-        private static readonly WriteOptions PlainRequired = Plain with { Order = WriteOrder.Required };
-
-        /// <summary>Returns <see cref="Plain"/> with an order, if batches have that order.</summary>
-        public static WriteOptions PlainIn(WriteOrder order) =>
-            order switch
-            {
-                WriteOrder.Expected => PlainExpected,
-                WriteOrder.Required => PlainRequired,
-                _ => Plain,
-            };
-
         /// <summary>True if the key is to be written in the sender's region, although it is global (regions.md, rule 3).</summary>
         public bool FallsBack { get; init; }
-
-        /// <summary>True if the write may be carried out together with others.</summary>
-        public bool IsPlain => !FallsBack && Options == PlainIn(Options.Order) && Value is { ContentType: null, ContentEncoding: null };
 
         internal override FrameType Type => FrameType.CoordinateWrite;
 
@@ -70,7 +49,8 @@ internal abstract partial record PeerRequest
             to.Key(Key);
             OutcomeCodec.Write(to, Options);
             OutcomeCodec.WriteOptionalValue(to, Value);
-            to.U8((byte)((Options.Update is null ? 0 : 1) | ((int)Options.Order << 1) | (FallsBack ? FallsBackFlag : 0)));
+            to.Bool(FallsBack);
+            to.Bool(Options.Update is not null);
             if (Options.Update is { } update)
             {
                 UpdateCodec.Write(to, update);
@@ -82,17 +62,10 @@ internal abstract partial record PeerRequest
             var key = from.Key();
             var options = OutcomeCodec.WriteOptions(ref from);
             var value = OutcomeCodec.OptionalValue(ref from);
-            var flags = from.U8();
-            var order = (WriteOrder)((flags & ~FallsBackFlag) >> 1);
-            from.Require(order <= WriteOrder.None);
-            if (order != WriteOrder.Preferred)
+            var fallsBack = from.Bool();
+            return new CoordinateWrite(key, value, from.Bool() ? options with { Update = UpdateCodec.Read(ref from) } : options)
             {
-                options = options with { Order = order };
-            }
-
-            return new CoordinateWrite(key, value, (flags & 1) != 0 ? options with { Update = UpdateCodec.Read(ref from) } : options)
-            {
-                FallsBack = (flags & FallsBackFlag) != 0,
+                FallsBack = fallsBack,
             };
         }
     }

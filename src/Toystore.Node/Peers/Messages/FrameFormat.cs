@@ -135,26 +135,17 @@ internal enum FrameType : byte
     /// <summary><see cref="PeerRequest.AskHistory"/>.</summary>
     AskHistory = 18,
 
-    /// <summary><see cref="PeerRequest.ReadLast"/>.</summary>
-    ReadLast = 19,
-
     /// <summary><see cref="PeerRequest.Many"/>.</summary>
     AskMany = 20,
 
     /// <summary><see cref="PeerRequest.ScanNames"/>.</summary>
     ScanNames = 21,
 
-    /// <summary><see cref="PeerRequest.ReadValue"/>.</summary>
-    ReadValue = 22,
-
     /// <summary><see cref="PeerRequest.Publish"/>.</summary>
     Publish = 23,
 
     /// <summary><see cref="PeerRequest.AskChannels"/>.</summary>
     AskChannels = 24,
-
-    /// <summary><see cref="PeerRequest.StorePlain"/>.</summary>
-    StorePlain = 25,
 
     /// <summary><see cref="PeerRequest.StoreTogether"/>.</summary>
     StoreTogether = 26,
@@ -179,21 +170,6 @@ internal enum FrameType : byte
 
     /// <summary><see cref="PeerRequest.SentinelClient"/>.</summary>
     SentinelClient = 35,
-
-    /// <summary><see cref="PeerRequest.HoldKey"/>.</summary>
-    HoldKey = 36,
-
-    /// <summary><see cref="PeerRequest.ReadLast"/> with a notice.</summary>
-    ReadLastInOrder = 40,
-
-    /// <summary><see cref="PeerRequest.Store"/> with a notice.</summary>
-    StoreInOrder = 41,
-
-    /// <summary><see cref="PeerRequest.StorePlain"/> with a notice.</summary>
-    StorePlainInOrder = 42,
-
-    /// <summary><see cref="PeerRequest.Withdraw"/>.</summary>
-    Withdraw = 43,
 
     /// <summary><see cref="PeerRequest.Caches"/>.</summary>
     AskCaches = 48,
@@ -282,14 +258,8 @@ internal enum FrameType : byte
     /// <summary><see cref="PeerReply.History"/>.</summary>
     TellHistory = 86,
 
-    /// <summary><see cref="PeerReply.LastWrite"/>.</summary>
-    LastWrite = 87,
-
     /// <summary><see cref="PeerReply.Many"/>.</summary>
     TellMany = 88,
-
-    /// <summary><see cref="PeerReply.HeldValue"/>.</summary>
-    HeldValue = 89,
 
     /// <summary><see cref="PeerReply.Published"/>.</summary>
     Published = 90,
@@ -311,12 +281,6 @@ internal enum FrameType : byte
 
     /// <summary><see cref="PeerReply.Watch"/>.</summary>
     TellWatch = 98,
-
-    /// <summary><see cref="PeerReply.Stored"/> of a copy that may not count.</summary>
-    StoredInDoubt = 104,
-
-    /// <summary><see cref="PeerReply.LastWrite"/> with a digest and a mark.</summary>
-    LastWriteInOrder = 105,
 
     /// <summary><see cref="PeerReply.Caches"/>.</summary>
     TellCaches = 112,

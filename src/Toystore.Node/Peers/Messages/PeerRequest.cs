@@ -48,8 +48,7 @@ internal abstract partial record PeerRequest
     }
 
     /// <summary>
-    /// Requests that travel together: <see cref="ReadValue"/>, <see cref="ReadDigest"/>, <see cref="ReadLast"/>, <see cref="Store"/>,
-    /// <see cref="StorePlain"/>, <see cref="StoreTogether"/> and <see cref="CoordinateWrite"/>. Each is judged by itself. Answered by
+    /// Requests that travel together: <see cref="Store"/> and <see cref="StoreTogether"/>. Each is judged by itself. Answered by
     /// <see cref="PeerReply.Many"/>.
     /// </summary>
     public sealed record Many(PeerRequest[] Each) : PeerRequest
@@ -91,7 +90,7 @@ internal abstract partial record PeerRequest
             for (var index = 0; index < each.Length; index++)
             {
                 var type = (FrameType)from.U8();
-                if (!MayBeBatched(type) || MessageTable.Request(type)!.Read(ref from) is not { } request)
+                if (type is not (FrameType.Store or FrameType.StoreTogether) || MessageTable.Request(type)!.Read(ref from) is not { } request)
                 {
                     return null;
                 }
@@ -101,21 +100,6 @@ internal abstract partial record PeerRequest
 
             return each.Length > 0 ? new Many(each) : null;
         }
-
-        private static bool MayBeBatched(FrameType type) =>
-            type
-                is FrameType.ReadValue
-                    or FrameType.HoldKey
-                    or FrameType.ReadContainer
-                    or FrameType.ReadDigest
-                    or FrameType.ReadLast
-                    or FrameType.ReadLastInOrder
-                    or FrameType.StorePlainInOrder
-                    or FrameType.Withdraw
-                    or FrameType.Store
-                    or FrameType.StorePlain
-                    or FrameType.StoreTogether
-                    or FrameType.CoordinateWrite;
     }
 
     /// <summary>

@@ -49,21 +49,6 @@ internal static class Refusals
         Code = RefusalCode.Refilling,
     };
 
-    /// <summary>The refusal of a plain request whose key a round holds. The request has to go to the leader.</summary>
-    public static readonly WriteOutcome.NotDone Held = Transient(
-        "An atomic operation is using the key; nothing was done.",
-        RefusalCode.Held
-    );
-
-    /// <summary>The refusal of a plain write that cannot be ordered, and may not fall back.</summary>
-    public static readonly WriteOutcome.NotDone NoMajority = new(
-        NotDoneReason.Unavailable,
-        "Too few owners of the key have answered; nothing was written. Try again when more nodes are up."
-    )
-    {
-        Code = RefusalCode.NoMajority,
-    };
-
     /// <summary>The refusal of a write whose deadline passed before its coordinator could store it.</summary>
     public static readonly WriteOutcome.NotDone LateWrite = Transient(
         "The owner that coordinated it could not begin in time; nothing was written."

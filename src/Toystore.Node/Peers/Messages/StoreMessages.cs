@@ -36,22 +36,10 @@ internal abstract partial record PeerRequest
         /// </summary>
         public bool IsOffer { get; init; }
 
-        /// <summary>
-        /// True if the write must directly follow the versions that it has seen: it is refused if somebody has written a value that the
-        /// container has not seen.
-        /// </summary>
-        public bool IsNext { get; init; }
-
-        /// <summary>
-        /// The id of the notice (<see cref="ReadLast.Notice"/>) that the write ends, if the receiver has it. Unless it is 0, the answer
-        /// says whether the copy counts.
-        /// </summary>
-        public ulong Notice { get; init; }
-
         /// <inheritdoc cref="Many.IsBackground"/>
         public bool IsBackground { get; init; }
 
-        internal override FrameType Type => Notice == 0 ? FrameType.Store : FrameType.StoreInOrder;
+        internal override FrameType Type => FrameType.Store;
 
         internal override long PayloadBound => Key.Length + 40 + (long)ContainerCodec.SizeOf(Container);
 
@@ -70,7 +58,6 @@ internal abstract partial record PeerRequest
                     | (Newest != default ? Has.Newest : 0)
                     | (Stamp != 0 ? Has.Stamp : 0)
                     | (IsOffer ? Has.IsOffer : 0)
-                    | (IsNext ? Has.IsNext : 0)
                 )
             );
             if (For != default)
@@ -89,16 +76,13 @@ internal abstract partial record PeerRequest
             }
 
             to.Container(Container);
-            WriteNotice(to, Notice);
         }
-
-        internal static PeerRequest ParseInOrder(ref ByteReader from) => (Store)Parse(ref from) with { Notice = ReadNotice(ref from) };
 
         internal static PeerRequest Parse(ref ByteReader from)
         {
             var key = from.Key();
             var durability = (Durability)from.U8((int)Durability.Os);
-            var has = (Has)from.U8();
+            var has = (Has)from.U8(max: (2 * (int)Has.IsOffer) - 1);
             var target = has.HasFlag(Has.For) ? new NodeId(from.U64()) : default;
             var newest = has.HasFlag(Has.Newest) ? from.Dot() : default;
             var stamp = has.HasFlag(Has.Stamp) ? from.U64() : 0;
@@ -114,11 +98,9 @@ internal abstract partial record PeerRequest
                 Newest = newest,
                 Stamp = stamp,
                 IsOffer = has.HasFlag(Has.IsOffer),
-                IsNext = has.HasFlag(Has.IsNext),
             };
         }
 
-        // All bits are taken: another one needs a new version of the protocol, with 16 of them.
         [Flags]
         private enum Has : byte
         {
@@ -129,60 +111,7 @@ internal abstract partial record PeerRequest
             Newest = 16,
             Stamp = 32,
             IsOffer = 64,
-            IsNext = 128,
         }
-    }
-
-    /// <summary>
-    /// Brings a new write of a batch to an owner, as the bytes of a container with one version: a <see cref="Store"/> for which neither
-    /// side has to create that container. For receivers that know <see cref="Many"/>.
-    /// </summary>
-    public sealed record StorePlain(Key Key, ReadOnlyMemory<byte> Container, Durability Durability) : OfKey(Key)
-    {
-        /// <inheritdoc cref="Store.Notice"/>
-        public ulong Notice { get; init; }
-
-        internal override FrameType Type => Notice == 0 ? FrameType.StorePlain : FrameType.StorePlainInOrder;
-
-        internal override long PayloadBound => Key.Length + Container.Length;
-
-        internal override string SpanName => "replica.write";
-
-        /// <summary>Returns the general form, without the notice; null if the bytes are not a container with one version.</summary>
-        public Store? ToStore() =>
-            ContainerCodec.TryRead(Container, out var container, out var length)
-            && length == Container.Length
-            && container.Siblings is [var only]
-                ? new Store(Key, container, Durability, TellHigher: false, Completes: false) { Newest = only.Dot }
-                : null;
-
-        internal override void Write(FrameWriter to)
-        {
-            to.Key(Key);
-            to.Bytes(Container.Span);
-            to.U8((byte)Durability);
-            WriteNotice(to, Notice);
-        }
-
-        internal static PeerRequest ParseInOrder(ref ByteReader from) =>
-            new StorePlain(from.Key(), from.Bytes(), (Durability)from.U8((int)Durability.Os)) { Notice = ReadNotice(ref from) };
-
-        internal static PeerRequest Parse(ref ByteReader from) =>
-            new StorePlain(from.Key(), from.Bytes(), (Durability)from.U8((int)Durability.Os));
-    }
-
-    /// <summary>Ends the notice that a <see cref="ReadLast"/> has left. Answered by <see cref="PeerReply.Here"/>.</summary>
-    public sealed record Withdraw(Key Key, ulong Notice) : OfKey(Key)
-    {
-        internal override FrameType Type => FrameType.Withdraw;
-
-        internal override void Write(FrameWriter to)
-        {
-            to.Key(Key);
-            to.U64(Notice);
-        }
-
-        internal static PeerRequest Parse(ref ByteReader from) => new Withdraw(from.Key(), from.U64());
     }
 
     /// <summary>
@@ -202,21 +131,6 @@ internal abstract partial record PeerRequest
 
         internal static PeerRequest Parse(ref ByteReader from) => new AskRoom(from.I32(), from.I64(), from.U8());
     }
-
-    private static void WriteNotice(FrameWriter to, ulong notice)
-    {
-        if (notice != 0)
-        {
-            to.U64(notice);
-        }
-    }
-
-    private static ulong ReadNotice(ref ByteReader from)
-    {
-        var notice = from.U64();
-        from.Require(notice != 0);
-        return notice;
-    }
 }
 
 /// <content>The replies to requests to store.</content>
@@ -229,38 +143,12 @@ internal abstract partial record PeerReply
     public sealed record Stored(HybridTime Higher) : PeerReply
     {
         private static readonly Stored NothingHigher = new(default(HybridTime));
-        private static readonly Stored IfPrompt = NothingHigher with { Counts = CopyCounts.IfPrompt };
-        private static readonly Stored Uncounted = NothingHigher with { Counts = CopyCounts.No };
 
-        /// <summary>The owner's verdict on its copy, if the request had a notice. Such a request does not ask for a higher dot.</summary>
-        public CopyCounts Counts { get; private init; }
-
-        /// <summary>Returns the answer with a verdict.</summary>
-        public static Stored Of(CopyCounts counts) =>
-            counts switch
-            {
-                CopyCounts.Yes => NothingHigher,
-                CopyCounts.IfPrompt => IfPrompt,
-                _ => Uncounted,
-            };
-
-        internal override FrameType Type => Counts == CopyCounts.Yes ? FrameType.Stored : FrameType.StoredInDoubt;
+        internal override FrameType Type => FrameType.Stored;
 
         internal override long PayloadBound => Small;
 
-        internal override void Write(FrameWriter to)
-        {
-            if (Counts == CopyCounts.Yes)
-            {
-                to.U64(Higher.Value);
-            }
-            else
-            {
-                to.Bool(Counts == CopyCounts.IfPrompt);
-            }
-        }
-
-        internal static PeerReply ParseInDoubt(ref ByteReader from) => from.Bool() ? IfPrompt : Uncounted;
+        internal override void Write(FrameWriter to) => to.U64(Higher.Value);
 
         internal static PeerReply Parse(ref ByteReader from)
         {
@@ -316,17 +204,4 @@ internal abstract partial record PeerReply
 
         internal static PeerReply Parse(ref ByteReader from) => new Room(from.Bool(), TimeSpan.FromTicks(from.I64()));
     }
-}
-
-/// <summary>An owner's verdict on whether a plain write that it has stored is ordered with the rounds that it took part in.</summary>
-internal enum CopyCounts : byte
-{
-    /// <summary>The write's notice has stood until now, or no round has held a key of the slot here.</summary>
-    Yes,
-
-    /// <summary>The key is free, and has no higher dot. A hold can expire, so this counts only within one request timeout.</summary>
-    IfPrompt,
-
-    /// <summary>A round may have missed the write.</summary>
-    No,
 }

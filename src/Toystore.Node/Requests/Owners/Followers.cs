@@ -12,7 +12,7 @@ namespace Toystore.Node.Requests;
 /// <summary>
 /// Sends each write to its <em>followers</em>: the owners of its slot outside the view that served it, which may include this node
 /// (docs/protocols/regions.md, rule 2). A request only adds its write to a queue. A timer empties the queue into batches for each follower,
-/// and sends them without waiting for earlier ones. They travel on the bulk lane, so that ordinary votes pass them.
+/// and sends them without waiting for earlier ones. They travel on the bulk lane, so that requests pass them.
 /// </summary>
 /// <remarks>
 /// Each write is sent once. If a follower does not store it, or has too much in flight already, <see cref="MissedCopies"/> keeps a hint or
@@ -57,8 +57,8 @@ internal sealed class Followers(
     public static bool MayExist(ClusterSnapshot view) => !view.Topology.Regions.IsEmpty;
 
     /// <summary>
-    /// Queues a write that is chosen, or may be stored in <paramref name="view"/>. <paramref name="store"/>: a request to store records of
-    /// the slot, without a notice, whose memory nobody reuses. <paramref name="isKnown"/>: see <c>WriteSet.IsKnown</c>.
+    /// Queues a write that may be stored in <paramref name="view"/>. <paramref name="store"/>: a request to store records of
+    /// the slot, whose memory nobody reuses. <paramref name="isKnown"/>: see <c>WriteSet.IsKnown</c>.
     /// </summary>
     public void Send(ClusterSnapshot view, Slot slot, PeerRequest store, Predicate<Key>? isKnown = null)
     {

@@ -36,11 +36,8 @@ internal sealed class Hedging(TimeProvider time)
         }
     }
 
-    /// <summary>
-    /// The timeout for a batch's answers, after which its requests are retried one by one at several times the cost. It is long enough for
-    /// a garbage collection at either node, and for both to catch up afterwards.
-    /// </summary>
-    public TimeSpan BatchTimeout => new(Math.Max(4 * Delay.Ticks, TimeoutMin.Ticks));
+    /// <summary>The time after which an answer is overdue. It is long enough for a garbage collection at either node.</summary>
+    public TimeSpan Overdue => new(Math.Max(4 * Delay.Ticks, TimeoutMin.Ticks));
 
     /// <summary>Returns the time at which a request with this deadline asks one more owner; the deadline at the latest.</summary>
     public Deadline Moment(Deadline deadline)

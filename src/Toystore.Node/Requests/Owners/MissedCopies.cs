@@ -65,12 +65,7 @@ internal sealed class MissedCopies(
 
     /// <summary>Returns the records of any request to store, each as a request of its own.</summary>
     public static PeerRequest.Store[] StoresOf(PeerRequest request) =>
-        request switch
-        {
-            PeerRequest.StorePlain plain => [plain.ToStore()!],
-            PeerRequest.StoreTogether together => together.Each,
-            _ => [(PeerRequest.Store)request],
-        };
+        request is PeerRequest.StoreTogether together ? together.Each : [(PeerRequest.Store)request];
 
     /// <summary>Keeps the copy that an owner was to be sent, if the owner still owns the key. Returns at once.</summary>
     public void Keep(PeerRequest.Store request, NodeId owner)

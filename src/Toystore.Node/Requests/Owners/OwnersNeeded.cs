@@ -59,11 +59,6 @@ internal readonly record struct OwnersNeeded(OwnerSet Old, int OfOld, OwnerSet N
             owners.Count == 0 ? 0 : Math.Max((owners.Count / 2) + 1, Math.Max(asked, usual));
     }
 
-    /// <summary>
-    /// Returns the number of <em>witnesses</em>: the owners needed to overlap with any quorum at which a round holds its keys.
-    /// </summary>
-    public static int Witnesses(Quorums quorums) => Math.Min(quorums.Covering, quorums.Fencing);
-
     /// <summary>The W reported to clients: the larger of the two sets' quorums.</summary>
     public int Most => Math.Max(OfOld, OfNew);
 

@@ -16,10 +16,8 @@ namespace Toystore.Node.Requests;
 /// read gives up the single order of all commands, so it needs evidence that owners are down. A timeout is no such evidence.
 /// <code>
 /// A request                   Up           Decided by
-/// joins a batch               Connected    OfBatch
-/// goes to the leader early    Likely       ReachesMajority
 /// is refused at once          CountedOn    TooFew, CanReadStrictly
-/// falls back                  Possible     LacksMajority, LacksReaders, LacksWriters
+/// falls back                  Possible     LacksReaders, LacksWriters
 /// reads stale                 Possible     MayFallBack, AcceptsStale
 /// uses its region             Possible     SkipsVoters, GivesUpVoters
 /// </code>
@@ -61,11 +59,8 @@ internal sealed class Reach(CurrentCluster current, IPeers peers, ServingState s
     }
 
     /// <summary>Returns the number of owners that answer a slot's reads, and are out of reach.</summary>
-    public int CountOutOfReach(ClusterSnapshot cluster, Slot slot) => CountDown(cluster, slot, Up.Possible);
-
-    /// <summary>True if a majority of a slot's owners, and enough for a read and a write, are likely to answer this node.</summary>
-    public bool ReachesMajority(ClusterSnapshot cluster, Slot slot) =>
-        CountDown(cluster, slot, Up.Likely) < OwnersNeeded.Witnesses(cluster.Ring.QuorumsOf(slot));
+    public int CountOutOfReach(ClusterSnapshot cluster, Slot slot) =>
+        cluster.Ring.Owners(slot).Length - UpAmong(cluster, cluster.Ring.Owners(slot), Up.Possible).Count;
 
     /// <summary>Returns the outcome of a write for which too few members can be counted on; null if there are enough.</summary>
     public WriteOutcome.NotDone? TooFew(ClusterSnapshot cluster, Slot slot, OwnersNeeded needed, bool sloppy)
@@ -91,10 +86,6 @@ internal sealed class Reach(CurrentCluster current, IPeers peers, ServingState s
         return Missing(cluster, slot, needed, Up.CountedOn) == 0;
     }
 
-    /// <summary>True if so many owners of a slot are out of reach that a plain request cannot be ordered, and falls back.</summary>
-    public bool LacksMajority(ClusterSnapshot cluster, Slot slot) =>
-        CountOutOfReach(cluster, slot) >= OwnersNeeded.Witnesses(cluster.Ring.QuorumsOf(slot));
-
     /// <summary>True if fewer than <paramref name="needed"/> of the owners that answer a slot's reads may be within reach.</summary>
     public bool LacksReaders(ClusterSnapshot cluster, Slot slot, int needed) =>
         cluster.Ring.Owners(slot).Length - CountOutOfReach(cluster, slot) < needed;
@@ -104,7 +95,7 @@ internal sealed class Reach(CurrentCluster current, IPeers peers, ServingState s
 
     /// <summary>True if a read has failed for lack of owners, and not because they are busy or slow.</summary>
     public bool MayFallBack(Key key, ReadOutcome outcome) =>
-        outcome is ReadOutcome.Unavailable { IsHeld: false } failure
+        outcome is ReadOutcome.Unavailable failure
         && (!failure.IsTransient || LacksReaders(current.Now.For(key), Slot.Of(key), failure.Needed));
 
     /// <summary>True if a read that <see cref="MayFallBack"/> is answered without a quorum.</summary>
@@ -145,9 +136,6 @@ internal sealed class Reach(CurrentCluster current, IPeers peers, ServingState s
         return true;
     }
 
-    private int CountDown(ClusterSnapshot cluster, Slot slot, Up meaning) =>
-        cluster.Ring.Owners(slot).Length - UpAmong(cluster, cluster.Ring.Owners(slot), meaning).Count;
-
     // Returns the number of members needed besides the owners that are up. It looks at no more links than it has to.
     private int Missing(ClusterSnapshot cluster, Slot slot, OwnersNeeded needed, Up meaning)
     {
@@ -184,74 +172,5 @@ internal sealed class Reach(CurrentCluster current, IPeers peers, ServingState s
         }
 
         return count;
-    }
-
-    /// <summary>The reach of one batch of plain requests, which looks at each link only once. Not thread-safe.</summary>
-    internal sealed class OfBatch(IPeers peers)
-    {
-        private readonly List<(NodeId Node, LinkState LinkState)> _known = [];
-
-        private enum LinkState : byte
-        {
-            Connected,
-            Away, // it gets hints
-            Undecided, // a single write waits for its connection, or finds a stand-in
-        }
-
-        /// <summary>Forgets the states of the links, for the next batch.</summary>
-        public void Clear() => _known.Clear();
-
-        /// <summary>True if W owners of a slot are connected.</summary>
-        public bool HasWriters(ClusterSnapshot cluster, Slot slot) =>
-            OwnersNeeded.Of(cluster, slot).Missing(Survey(cluster, slot, out _)) == 0;
-
-        /// <summary>True if W owners of a slot are connected, and all others refuse connections or leave their calls unanswered.</summary>
-        public bool CanReplicate(ClusterSnapshot cluster, Slot slot)
-        {
-            var connected = Survey(cluster, slot, out var isUndecided);
-            return !isUndecided
-                && (connected.Count == cluster.Ring.AllOwners(slot).Length || OwnersNeeded.Of(cluster, slot).Missing(connected) == 0);
-        }
-
-        // Returns the positions of the connected owners.
-        private OwnerSet Survey(ClusterSnapshot cluster, Slot slot, out bool isAnyUndecided)
-        {
-            isAnyUndecided = false;
-            var connected = default(OwnerSet);
-            var owners = cluster.Ring.AllOwners(slot);
-            for (var position = 0; position < owners.Length; position++)
-            {
-                var linkState =
-                    owners[position] == cluster.Self ? LinkState.Connected
-                    : cluster.IsMember(owners[position]) ? LinkStateOf(owners[position])
-                    : LinkState.Undecided;
-                isAnyUndecided |= linkState == LinkState.Undecided;
-                if (linkState == LinkState.Connected)
-                {
-                    connected.Add(position);
-                }
-            }
-
-            return connected;
-        }
-
-        private LinkState LinkStateOf(NodeId node)
-        {
-            foreach (var known in _known)
-            {
-                if (known.Node == node)
-                {
-                    return known.LinkState;
-                }
-            }
-
-            var peer = peers.Health(node);
-            var linkState =
-                peer.Is(Up.Connected) ? LinkState.Connected
-                : peer is { State: PeerState.Refusing } or { State: PeerState.Suspect, IsConnected: true } ? LinkState.Away
-                : LinkState.Undecided;
-            _known.Add((node, linkState));
-            return linkState;
-        }
     }
 }

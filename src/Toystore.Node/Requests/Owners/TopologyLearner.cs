@@ -21,6 +21,20 @@ internal sealed class TopologyLearner(CurrentCluster current, TimerWheel wheel)
             ? LearnAsync(newer, deadline)
             : default;
 
+    /// <summary>Waits for the topology in which one of some keys is local, as another node says. False if it does not come in time.</summary>
+    public async ValueTask<bool> LearnLocalAsync(NodeId? from, Key[] keys, Deadline deadline)
+    {
+        var now = current.Now;
+        if (from is { } node && !HasLocal(now))
+        {
+            current.HeardOf(node, now.Epoch with { Number = now.Epoch.Number + 1 });
+        }
+
+        return await current.ReachAsync(HasLocal, deadline, wheel) is not null;
+
+        bool HasLocal(ClusterSnapshot cluster) => cluster.Topology.Regions.LocalPrefixAmong(keys) is not null;
+    }
+
     /// <summary>True if this node has learned a newer topology, so that the request must restart.</summary>
     public async ValueTask<bool> IsOvertakenAsync(Newer newer, Deadline deadline) =>
         newer.IsThere && await LearnAsync(newer, deadline) is not null;

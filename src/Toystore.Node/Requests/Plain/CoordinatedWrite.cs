@@ -26,7 +26,4 @@ internal readonly record struct CoordinatedWrite(
 
     /// <summary>True if the write first reads the versions that it replaces (<see cref="ConflictPolicy.Replace"/>).</summary>
     public bool Replaces { get; init; }
-
-    /// <summary>The notices of a write that respects holds; null for any other.</summary>
-    public OrderedWrite? Ordered { get; init; }
 }

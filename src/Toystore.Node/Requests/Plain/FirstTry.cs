@@ -6,8 +6,4 @@ namespace Toystore.Node.Requests;
 /// <summary>The first try of a write that was stored and sent together with others.</summary>
 /// <param name="Local">The write to this node's copy.</param>
 /// <param name="Answers">The answers of the owners, by their positions; null where there is none.</param>
-internal sealed record FirstTry(LocalWrite Local, PeerReply?[] Answers)
-{
-    /// <summary>The notices of a write that respects holds; null for any other.</summary>
-    public OrderedWrite? Ordered { get; init; }
-}
+internal sealed record FirstTry(LocalWrite Local, PeerReply?[] Answers);

@@ -44,14 +44,10 @@ internal sealed class ReadCoordinator(
                 return new ReadOutcome.Invalid(problem);
             }
 
-            // Once the owners have answered, a round may extend the expiry of the value that they have shown.
-            DateTimeOffset? asked = options.IsOrdered ? time.GetUtcNow() : null;
-            var reading = options.IsOrdered
-                ? await reader.ReadInOrderAsync(cluster, key, needed, options.Sloppy ?? true, deadline, cancellationToken)
-                : await reader.ReadAsync(cluster, key, needed, options.Sloppy ?? true, deadline, cancellationToken);
+            var reading = await reader.ReadAsync(cluster, key, needed, options.Sloppy ?? true, deadline, cancellationToken);
             if (reading.Container is { } container)
             {
-                return Shown(cluster, key, container, options, reading.StandIns, asked);
+                return Shown(cluster, key, container, options, reading.StandIns);
             }
 
             if (!reading.Newer.IsThere || await learner.LearnAsync(reading.Newer, deadline) is not { } newer)
@@ -60,10 +56,6 @@ internal sealed class ReadCoordinator(
             }
 
             cluster = cluster.ContinueIn(newer, key);
-            if (options.IsOrdered && !cluster.UsesHolds)
-            {
-                options = options with { IsOrdered = false };
-            }
         }
     }
 
@@ -86,13 +78,6 @@ internal sealed class ReadCoordinator(
                 .Where(cluster.IsMember)
                 .Select(owner => ReadKnownCopyAsync(cluster, key, owner, deadline, cancellationToken))
         );
-
-        // The quorum is there after all, so the read has only been slow.
-        var needed = cluster.Ring.QuorumsOf(Slot.Of(key)).Reads;
-        if (options.IsOrdered && copies.Count(static copy => copy is not null) >= needed)
-        {
-            return QuorumReader.Held.Failure(needed);
-        }
 
         var merged = copies.Aggregate(Container.Empty, static (all, copy) => all.Merge(copy ?? Container.Empty));
         var shown = Shown(cluster, key, merged, options, standIns: 0);
@@ -133,27 +118,19 @@ internal sealed class ReadCoordinator(
     }
 
     /// <summary>Returns what a read shows of a container.</summary>
-    public ReadOutcome Shown(
-        ClusterSnapshot cluster,
-        Key key,
-        Container container,
-        ReadOptions options,
-        int standIns,
-        DateTimeOffset? at = null
-    )
+    public ReadOutcome Shown(ClusterSnapshot cluster, Key key, Container container, ReadOptions options, int standIns)
     {
         var policy = options.Policy ?? cluster.Topology.PolicyFor(key);
-        var now = UnixTime.From(at ?? time.GetUtcNow());
-        var version = options.IsOrdered ? container.Digest : 0;
+        var now = UnixTime.From(time.GetUtcNow());
         if (Presentation.HeadOf(container, now) is not null)
         {
-            return new ReadOutcome.Invalid(RequestRules.HoldsCollection) { StandIns = standIns, Version = version };
+            return new ReadOutcome.Invalid(RequestRules.HoldsCollection) { StandIns = standIns };
         }
 
         var values = Presentation.Values(container, policy, now);
         var context = options.OmitsContext ? default(ContextToken?) : cluster.TokenOf(Slot.Of(key), container.Context);
         return values.Length > 0
-            ? new ReadOutcome.Found(values, context.GetValueOrDefault()) { StandIns = standIns, Version = version }
-            : new ReadOutcome.NotFound(context) { StandIns = standIns, Version = version };
+            ? new ReadOutcome.Found(values, context.GetValueOrDefault()) { StandIns = standIns }
+            : new ReadOutcome.NotFound(context) { StandIns = standIns };
     }
 }

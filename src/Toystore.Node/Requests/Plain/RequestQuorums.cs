@@ -21,16 +21,6 @@ internal static class RequestQuorums
         return $"{name} = {asked} is not possible: {kept}. Ask for 1 to {quorums.Copies}.";
     }
 
-    /// <summary>True if stand-ins may store a write.</summary>
-    public static bool IsSloppy(WriteOptions options) => options is { Sloppy: not false, Order: not WriteOrder.Required };
-
     /// <summary>The number of owners that a last-write-wins write asks for the key's highest dot.</summary>
     public static int AskedBefore(Quorums quorums, int? w) => Math.Max(quorums.Overlap ? quorums.Covering : 1, w ?? quorums.Writes);
-
-    /// <summary>
-    /// Returns the number of owners, including this one, to consult before a plain write gets its dot. <paramref name="replaces"/>: true if
-    /// the key has the policy <see cref="ConflictPolicy.Replace"/>.
-    /// </summary>
-    public static int AskedBeforePlain(Quorums quorums, bool replaces, bool deletes) =>
-        replaces ? Math.Clamp(quorums.Covering, deletes ? quorums.Writes : 1, quorums.Copies) : AskedBefore(quorums, null);
 }

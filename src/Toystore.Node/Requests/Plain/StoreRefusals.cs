@@ -1,23 +1,12 @@
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Requests;
 
 /// <summary>Knows which writes the stores refuse now, and turns a refusal of this node's copy into an outcome for the client.</summary>
-internal sealed class StoreRefusals(IStore store, ServingState serving, TimeProvider time)
+internal sealed class StoreRefusals(IStore store, ServingState serving)
 {
-    private static readonly TimeSpan FullDisksLast = TimeSpan.FromMinutes(1);
-
-    private long _fullDisksUntil = long.MinValue;
-
-    /// <summary>True if a commit has lately failed because the disks of other owners are full.</summary>
-    public bool HasMetFullDisks => Volatile.Read(ref _fullDisksUntil) is var until and not long.MinValue && time.GetTimestamp() < until;
-
-    /// <summary>Sets <see cref="HasMetFullDisks"/> for a while.</summary>
-    public void NoteFullDisks() => Volatile.Write(ref _fullDisksUntil, Deadline.After(FullDisksLast, time).Timestamp);
-
     /// <summary>True if this node's store accepts such a write now. A full store accepts deletes, so that it can be emptied.</summary>
     public bool CanStore(Value? value)
     {
@@ -25,7 +14,7 @@ internal sealed class StoreRefusals(IStore store, ServingState serving, TimeProv
         return writable == StoreWrite.Done || (writable == StoreWrite.Full && value is null);
     }
 
-    /// <summary>Returns the result of a round's write that this node has refused.</summary>
+    /// <summary>Returns the result of a set's write that this node has refused.</summary>
     public WriteAttempt OutcomeOf(in LocalWrite refused) =>
         refused.Refusal is CopyRefusal.Overtaken or CopyRefusal.Changed ? WriteAttempt.StartAgain : Refused(refused, refused.Stored.Result);
 

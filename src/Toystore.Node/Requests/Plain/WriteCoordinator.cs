@@ -15,18 +15,14 @@ namespace Toystore.Node.Requests;
 /// <see cref="WriteSpreader"/>. If no owner can be reached, this node coordinates as a stand-in (§4.6). The caller has checked all options
 /// except those that depend on the key's owners.
 /// </summary>
-internal sealed partial class WriteCoordinator(
-    NodeCounters counters,
+internal sealed class WriteCoordinator(
     Replica replica,
     Reach reach,
     TopologyLearner learner,
     QuorumReader reader,
     WriteSpreader spreader,
     CounterWrites counterWrites,
-    LastWriteQuestionServices lastWriteQuestionServices,
-    OrderedWriteServices orderedWriteServices,
-    NodeLimits limits,
-    TimeProvider time
+    NodeLimits limits
 )
 {
     /// <summary>
@@ -63,15 +59,14 @@ internal sealed partial class WriteCoordinator(
         var policy = options.Policy ?? keyPolicy;
         var isLastWrite = policy == ConflictPolicy.LastWriteWins && (keyPolicy != ConflictPolicy.Replace || options.Context is null);
         var replaces = isLastWrite ? keyPolicy == ConflictPolicy.Replace : policy == ConflictPolicy.Replace && options.Context is null;
-        var order = isLastWrite && PlainOrder.AppliesTo(cluster, slot, key) ? options.Order : WriteOrder.None;
 
         var needed = OwnersNeeded.Of(cluster, slot, options.W);
         var quorums = cluster.Ring.QuorumsOf(slot);
-        var request = new CoordinatedWrite(cluster, key, slot, value, options, needed, quorums, RequestQuorums.IsSloppy(options), deadline)
+        var request = new CoordinatedWrite(cluster, key, slot, value, options, needed, quorums, options.Sloppy != false, deadline)
         {
             Replaces = replaces,
         };
-        return await WriteAloneAsync(request, seen, order, isLastWrite);
+        return await WriteAsync(request, seen, isLastWrite);
     }
 
     /// <summary>
@@ -87,7 +82,7 @@ internal sealed partial class WriteCoordinator(
                 cluster,
                 slot,
                 OwnersNeeded.Of(cluster, slot, options.W),
-                sloppy: RequestQuorums.IsSloppy(options) && !options.DependsOnValue
+                sloppy: options.Sloppy != false && !options.DependsOnValue
             );
     }
 
@@ -103,18 +98,8 @@ internal sealed partial class WriteCoordinator(
     }
 
     // Chooses what a write has to ask the owners first.
-    private ValueTask<WriteAttempt> WriteAloneAsync(in CoordinatedWrite request, VersionVector seen, WriteOrder order, bool isLastWrite)
+    private ValueTask<WriteAttempt> WriteAsync(in CoordinatedWrite request, VersionVector seen, bool isLastWrite)
     {
-        if (order != WriteOrder.None)
-        {
-            if (LeavesNotices(request))
-            {
-                return WriteInOrderAsync(request, seen);
-            }
-
-            counters.CountFallback();
-        }
-
         if (request.Replaces)
         {
             return ReplaceAsync(request, seen);
@@ -133,7 +118,8 @@ internal sealed partial class WriteCoordinator(
     private ValueTask<WriteAttempt> WriteOverAsync(in CoordinatedWrite request, VersionVector seen) =>
         spreader.SpreadAsync(request, new ClientWrite(request.Value, seen, Coverage.Seen, request.Options.RequestId, default));
 
-    // A last-write-wins write needs a dot above that of the key's last write.
+    // A last-write-wins write needs a dot above that of every acknowledged write, whatever the clocks say. Any N - W + 1 owners include one
+    // that has it. To write at once, and mint again if an owner objects, would lose writes (docs/decisions/0013).
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<WriteAttempt> WriteLastAsync(CoordinatedWrite request, VersionVector seen)
     {
@@ -148,13 +134,22 @@ internal sealed partial class WriteCoordinator(
             return await spreader.SpreadAsync(request with { OwnerMayHaveHigherDot = !answersReads }, write);
         }
 
-        var last = await new LastWriteQuestion(lastWriteQuestionServices, cluster, request.Key, covering, request.Deadline).AskAsync();
-        if (await learner.IsOvertakenAsync(last.Newer, request.Deadline))
+        var reading = await reader.AskAsync(cluster, request.Key, covering, sloppy: false, request.Deadline);
+        if (await learner.IsOvertakenAsync(reading.Newer, request.Deadline))
         {
             return WriteAttempt.StartAgain;
         }
 
-        return await spreader.SpreadAsync(request with { OwnerMayHaveHigherDot = !last.IsCovering }, write with { Last = last.Last });
+        return await spreader.SpreadAsync(
+            request with
+            {
+                OwnerMayHaveHigherDot = reading.Answers < covering || reading.IsPartial,
+            },
+            write with
+            {
+                Last = reading.Container!.LastWrite?.Dot ?? default,
+            }
+        );
     }
 
     // A delete without a context removes the versions that a quorum holds now.
@@ -193,7 +188,7 @@ internal sealed partial class WriteCoordinator(
 
     // Reads the current versions, then writes once. An owner's reply must not widen what the write replaces, since others may have read it
     // and built on it by then.
-    private async ValueTask<WriteAttempt> ReplaceAsync(CoordinatedWrite request, VersionVector seen, Dot last = default)
+    private async ValueTask<WriteAttempt> ReplaceAsync(CoordinatedWrite request, VersionVector seen)
     {
         var cluster = request.Cluster;
         var value = request.Value;
@@ -230,7 +225,7 @@ internal sealed partial class WriteCoordinator(
 
         return await spreader.SpreadAsync(
             request,
-            new ClientWrite(value, seen.Join(held.Context), Coverage.Held, request.Options.RequestId, default) { Last = last }
+            new ClientWrite(value, seen.Join(held.Context), Coverage.Held, request.Options.RequestId, default)
         );
     }
 

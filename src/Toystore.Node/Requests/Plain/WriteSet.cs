@@ -16,7 +16,7 @@ internal sealed class WriteSet(StoreKey[] places, ClientWrite[] writes, WriteOpt
     /// <summary>The places of the records.</summary>
     public StoreKey[] Places => places;
 
-    /// <summary>The write of each record, for a <see cref="Commit"/>, which completes them in place.</summary>
+    /// <summary>The write of each record, for a <see cref="SetWriter"/>, which completes them in place.</summary>
     public ClientWrite[] Writes => writes;
 
     /// <summary>The W and the durability, and whether the outcome has a context.</summary>
@@ -36,24 +36,4 @@ internal sealed class WriteSet(StoreKey[] places, ClientWrite[] writes, WriteOpt
 
     /// <summary>The latest dot of each write; <c>default</c> until it has one.</summary>
     public Dot[] Dots { get; } = new Dot[places.Length];
-}
-
-/// <summary>The receiver of the outcome of a <see cref="WriteSet"/>. Exactly one method is called, once, on any thread.</summary>
-internal interface ICommitListener
-{
-    /// <summary>Receives the outcome, or the signal to start again.</summary>
-    void Committed(WriteAttempt attempt);
-
-    /// <summary>Receives an unexpected exception. The outcome is then unknown.</summary>
-    void Failed(Exception problem);
-}
-
-/// <summary>An outcome that is awaited.</summary>
-internal sealed class AwaitedOutcome : Completion<WriteAttempt>, ICommitListener
-{
-    /// <inheritdoc/>
-    public void Committed(WriteAttempt attempt) => Complete(attempt);
-
-    /// <inheritdoc/>
-    public void Failed(Exception problem) => Fail(problem);
 }

@@ -116,13 +116,6 @@ internal sealed class WriteSpreader(
                 followers.Send(request.Cluster, request.Slot, store);
             }
 
-            // An ordered write is minted only once: others may have read and replaced it by now.
-            if (request.Ordered is not null)
-            {
-                replica.Adopt(written.TooLow);
-                return Outcome(request, write, local, written, durability);
-            }
-
             switch (attempt < RemintsMax ? RemintAfter(request, begun, local.Newest, written) : Remint.NotNeeded)
             {
                 case Remint.AboveLastWrite:
@@ -143,27 +136,6 @@ internal sealed class WriteSpreader(
             }
         }
     }
-
-    /// <summary>Retries a plain write that too few owners have stored at the first try.</summary>
-    public ValueTask<WriteAttempt> GoOnWithPlainAsync(
-        ClusterSnapshot cluster,
-        Key key,
-        in ClientWrite write,
-        WriteOptions options,
-        FirstTry before,
-        Deadline deadline
-    ) =>
-        SpreadAsync(
-            PlainWrite(cluster, key, Slot.Of(key), write.Value, deadline) with
-            {
-                Options = options,
-                Sloppy = RequestQuorums.IsSloppy(options),
-                Ordered = before.Ordered,
-                Replaces = write.Covers == Coverage.Held && !options.OmitsContext,
-            },
-            write,
-            before
-        );
 
     /// <summary>
     /// Writes one record of a set by itself, and notes its dots. <paramref name="before"/>: the try of the whole set, if there was one.
@@ -187,8 +159,8 @@ internal sealed class WriteSpreader(
     }
 
     /// <summary>
-    /// Resends an acknowledged write to an owner that missed it, or keeps a hint. Writes are not resent one by one to an owner that cannot
-    /// keep up with batches, nor to one that is down, unless another member can stand in for it.
+    /// Resends an acknowledged write to an owner that missed it, or keeps a hint. Writes are not resent one by one to an owner that is
+    /// overloaded, nor to one that is down, unless another member can stand in for it.
     /// </summary>
     public void BringMissed(ClusterSnapshot cluster, NodeId owner, PeerRequest.Store store, PeerReply? reply, Deadline deadline)
     {
@@ -233,7 +205,7 @@ internal sealed class WriteSpreader(
         return isFirstTry ? refused : Superseded(request, write, refused.Detail);
     }
 
-    // Sends a write to the other owners, and counts this node's copy among theirs. `answers`: those of an earlier try in a batch.
+    // Sends a write to the other owners, and counts this node's copy among theirs. `answers`: those to the try of its whole set.
     private QuorumWriteCall Send(
         in CoordinatedWrite request,
         PeerRequest.Store store,
@@ -242,7 +214,6 @@ internal sealed class WriteSpreader(
         PeerReply?[]? answers
     )
     {
-        request.Ordered?.IsSent = true;
         var self = request.Cluster.PositionOfSelf(request.Slot);
         var quorumCall = Begin(request, store);
         if (self < 0)
@@ -331,10 +302,7 @@ internal sealed class WriteSpreader(
             request.Needed,
             request.Deadline,
             request.Sloppy ? MissedCopy.StandIn : MissedCopy.Keep
-        )
-        {
-            Ordered = request.Ordered,
-        };
+        );
 
     private static void SendToOthers(CoordinatedWrite request, QuorumWriteCall quorumCall, int self, PeerReply?[]? answers = null)
     {

@@ -10,8 +10,8 @@ internal sealed partial class QuorumReadCall
     private bool _hasWaitTimer;
     private bool _hasWaited;
 
-    /// <summary>True if the read has to see the last acknowledged write, and one damaged disk could have hidden that write.</summary>
-    public bool LacksExtraOwner =>
+    // True if the read has to see the last acknowledged write, and one damaged disk could have hidden that write.
+    private bool LacksExtraOwner =>
         _hasUnverified && _fold.Answers - _fold.StandIns <= _needed && _needed >= _cluster.Ring.QuorumsOf(_slot).Covering;
 
     // The state of the fold, but pending while an extra owner is awaited.
@@ -23,13 +23,8 @@ internal sealed partial class QuorumReadCall
             : state;
     }
 
-    private OwnerSet ExtraOwners()
-    {
-        var isRepeated = _order != ReadOrder.None && (IsHeld || _unsure.Count > 0); // at other owners, or at the leader
-        return !LacksExtraOwner || _hasWaited || _expired || isRepeated
-            ? default
-            : _services.ExtraOwner.Candidates(_cluster.Ring.Owners(_slot), _fold.Heard);
-    }
+    private OwnerSet ExtraOwners() =>
+        !LacksExtraOwner || _hasWaited || _expired ? default : _services.ExtraOwner.Candidates(_cluster.Ring.Owners(_slot), _fold.Heard);
 
     // Returns the next extra owner to ask, or -1. The timer for that wait starts only after the hedge, since most answers come sooner. The
     // timer needs no reference, because an object that has hedged never returns to the pool.

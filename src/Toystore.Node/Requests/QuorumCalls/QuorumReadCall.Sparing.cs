@@ -73,10 +73,6 @@ internal sealed partial class QuorumReadCall
         _newer = default;
         _overloaded = default;
         _unable = default;
-        _order = default;
-        _knowing = default;
-        _held = default;
-        _unsure = default;
         _hasUnverified = false;
         _hasWaitTimer = false;
         _hasWaited = false;

@@ -3,13 +3,11 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
-using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
-using Toystore.Storage;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Requests;
@@ -217,8 +215,8 @@ internal sealed partial class QuorumReadCall : AnswerSignal
         }
     }
 
-    /// <summary>True if enough owners might have answered, given more time. Only for a read that is decided.</summary>
-    public bool MayHaveSlowQuorum() =>
+    // True if enough owners might have answered, given more time.
+    private bool MayHaveSlowQuorum() =>
         (_services.Reach.UpAmong(_cluster, _cluster.Ring.Owners(_slot), Up.Possible) - _unable - Unknowing()).Count >= _needed;
 
     /// <summary>The topology under which the read has to start again; none if it need not.</summary>
@@ -239,7 +237,7 @@ internal sealed partial class QuorumReadCall : AnswerSignal
         {
             // One more owner is asked if the budget allows it; and in any case when a quarter of the time has gone, while there is enough
             // left for the answer.
-            _expired = _deadline.HasPassed(_services.Time) || (_order == ReadOrder.SecondTry && _hedged);
+            _expired = _deadline.HasPassed(_services.Time);
             _hedgeDue = !_isLate;
             _isLate = _hedged;
             _hedged = true;
@@ -265,7 +263,7 @@ internal sealed partial class QuorumReadCall : AnswerSignal
             lock (_lock)
             {
                 var state = State();
-                if ((_expired || _newer.IsThere || EndsAsHeld) && state is (ReadState.Pending or ReadState.NeedsContainers))
+                if ((_expired || _newer.IsThere) && state is (ReadState.Pending or ReadState.NeedsContainers))
                 {
                     _decided = true;
                     return ReadState.Hopeless;
@@ -306,14 +304,10 @@ internal sealed partial class QuorumReadCall : AnswerSignal
             }
         }
 
-        // A read that respects holds must not fall back while it has not asked every owner.
-        enough = enough && !(_isLate && _order != ReadOrder.None);
-
         // An owner that did not answer lately may not answer now either: another one, or a stand-in, is asked before the time is up.
         enough = enough && (!_hedged || _standIns == 0 || _fold.Answers + _underway - CountSuspects() >= _needed);
         return enough ? -1
             : _services.PeerChoice.Pick(_cluster.Ring.Owners(_slot), _asked) is >= 0 and var owner ? owner
-            : WaitsForOwners ? -1
             : NextStandIn();
     }
 
@@ -370,7 +364,6 @@ internal sealed partial class QuorumReadCall : AnswerSignal
 
     private async Unawaited AskSelfAsync()
     {
-        var watch = _services.Replica.Holds.Watch(_slot);
         var began = _services.Time.GetTimestamp();
         var isUnverified = _services.DiskCheck.IsUnverified;
         var held = _own is not null ? await _own : await _services.Replica.ReadAsync(_key, CancellationToken.None);
@@ -396,10 +389,6 @@ internal sealed partial class QuorumReadCall : AnswerSignal
             {
                 AddContainer(_self, held.Container, held.Unknowing);
                 _hasUnverified |= isUnverified && !held.Unknowing;
-                if (_order != ReadOrder.None && !held.Unknowing)
-                {
-                    AddHold(_self, _services.Replica.Holds.StateSince(new StoreKey(StoreArea.Data, _slot, _key), watch));
-                }
             }
         }
 
@@ -423,16 +412,10 @@ internal sealed partial class QuorumReadCall : AnswerSignal
                     break;
                 case PeerReply.Held held:
                     AddContainer(owner, held.Container, held.Unknowing);
-                    if (!held.Unknowing)
-                    {
-                        AddHold(owner, held.Hold);
-                        _hasUnverified |= held.IsUnverified;
-                    }
-
+                    _hasUnverified |= held is { Unknowing: false, IsUnverified: true };
                     break;
                 case PeerReply.HeldDigest { Unknowing: false } digest:
                     _fold.AddDigest(owner, digest.Digest);
-                    AddHold(owner, digest.Hold);
                     _hasUnverified |= digest.IsUnverified;
                     break;
                 case PeerReply.HeldDigest:
@@ -468,13 +451,7 @@ internal sealed partial class QuorumReadCall : AnswerSignal
             _services.Hedges.In(_cluster).Observe(sent);
         }
 
-        if (
-            reply
-            is PeerReply.Held { Unknowing: true }
-                or PeerReply.HeldDigest { Unknowing: true }
-                or PeerReply.OfCopy { Hold: HoldState.Unsure }
-                or { IsUnverified: true }
-        )
+        if (reply is PeerReply.Held { Unknowing: true } or PeerReply.HeldDigest { Unknowing: true } or { IsUnverified: true })
         {
             _services.PeerChoice.Laggards.SaidUnknowing(node);
         }

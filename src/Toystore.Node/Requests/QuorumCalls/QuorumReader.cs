@@ -46,7 +46,7 @@ internal readonly record struct QuorumReading(Container? Container, int Answers,
 
     /// <summary>Returns the outcome of a failed read, given the number of answers that it needed.</summary>
     public ReadOutcome.Unavailable Failure(int needed) =>
-        new(needed, Answers, Transient?.Detail ?? Detail) { IsTransient = Transient is not null, IsHeld = Transient.Is(RefusalCode.Held) };
+        new(needed, Answers, Transient?.Detail ?? Detail) { IsTransient = Transient is not null };
 }
 
 /// <summary>
@@ -68,7 +68,6 @@ internal sealed class QuorumReader(
     DiskCheck diskCheck,
     Hedges hedges,
     Reach reach,
-    OrderedWriteServices orderedWriteServices,
     ExtendedReadServices extendedReadServices,
     QuorumWriteCallServices quorumWriteCallServices,
     NodeLimits limits,
@@ -77,9 +76,6 @@ internal sealed class QuorumReader(
     RecordHealing healing
 )
 {
-    /// <summary>The result of a read that has to go to the leader, because a round holds its key or may hold it.</summary>
-    public static readonly QuorumReading Held = new(null, 0, 0, "") { Transient = Refusals.Held };
-
     private const int RepairsInTimeoutMin = 8;
     private const int RepairsInTimeoutMax = 32;
 
@@ -95,7 +91,7 @@ internal sealed class QuorumReader(
         && await healing.HealAsync(cluster, key, OwnerSet.Of(0), deadline, givesUp: true) == HealingEnd.Whole;
 
     /// <summary>
-    /// Performs the read that precedes a replacing write: asks <paramref name="needed"/> owners for the copies that it will replace. If
+    /// Performs the read that precedes a write without a context: asks <paramref name="needed"/> owners what it will supersede. If
     /// fewer answer in part of the time, returns what is known, since such a write is never refused for that. Nothing is written back,
     /// because nobody is shown the result, and values may lack their bytes.
     /// </summary>
@@ -162,21 +158,6 @@ internal sealed class QuorumReader(
     }
 
     /// <summary>
-    /// Reads a key as <see cref="ReadAsync"/> does, but fails with <see cref="Refusals.Held"/> if only the leader can order the read.
-    /// </summary>
-    public ValueTask<QuorumReading> ReadInOrderAsync(
-        ClusterSnapshot cluster,
-        Key key,
-        int needed,
-        bool sloppy,
-        Deadline deadline,
-        CancellationToken cancellationToken
-    ) =>
-        PlainOrder.IsHeldHere(replica.Holds, reach, cluster, StoreKey.Data(key))
-            ? new(Held)
-            : ReadAsync(cluster, key, needed, sloppy, deadline, cancellationToken, order: ReadOrder.Ordered);
-
-    /// <summary>
     /// Reads a key. <paramref name="sloppy"/>: true to ask stand-ins as well if fewer than R owners can be reached.
     /// <paramref name="without"/>: the owners not to ask.
     /// </summary>
@@ -188,14 +169,12 @@ internal sealed class QuorumReader(
         bool sloppy,
         Deadline deadline,
         CancellationToken cancellationToken,
-        ReadOrder order = ReadOrder.None,
         OwnerSet without = default
     )
     {
-        var began = time.GetTimestamp();
         Task<HeldContainer>? own = null;
         var slot = Slot.Of(key);
-        if (needed == 1 && cluster.PositionToRead(slot) >= 0 && order == ReadOrder.None && !diskCheck.IsUnverified)
+        if (needed == 1 && cluster.PositionToRead(slot) >= 0 && !diskCheck.IsUnverified)
         {
             var reading = replica.ReadAsync(key, CancellationToken.None);
             if (!reading.IsCompletedSuccessfully)
@@ -213,8 +192,7 @@ internal sealed class QuorumReader(
             }
         }
 
-        // The read is retried for three reasons:
-        // - Some owners are unsure whether a round holds the key. The retry leaves them out.
+        // The read is retried for two reasons:
         // - Some owners have a write that the disks of the others refuse. The retry leaves out the owners that have it.
         // - The first try missed its quorum because owners had lost the record, and they have been repaired since.
         var leftOut = default(OwnerSet);
@@ -224,29 +202,10 @@ internal sealed class QuorumReader(
             var quorumCall = readCalls
                 .Rent()
                 .Begin(cluster, key, needed, sloppy, deadline, containersOnly: false, isRetry ? null : own, cancellationToken)
-                .In(order)
                 .Without(leftOut | without);
             try
             {
-                var state = await quorumCall.DecideAsync();
-                if (order != ReadOrder.None && NeedsLeader(quorumCall, state, order, began))
-                {
-                    // After a restart, an owner is unsure about holds in whole slots. Asking the other owners keeps those reads away from
-                    // the leaders.
-                    var others = cluster.Ring.Owners(slot).Length - quorumCall.Unsure.Count;
-                    if (quorumCall.IsHeld || quorumCall.Unsure.Count == 0 || leftOut.Count > 0 || others < needed)
-                    {
-                        return Held;
-                    }
-
-                    order = ReadOrder.SecondTry;
-                    leftOut = quorumCall.Unsure;
-                    sloppy = false;
-                    continue;
-                }
-
-                var orderedSince = order == ReadOrder.None ? default(long?) : began;
-                switch (state)
+                switch (await quorumCall.DecideAsync())
                 {
                     case ReadState.Agreed:
                         if (quorumCall.Unknowing() is { Count: > 0 } unknowing)
@@ -259,12 +218,12 @@ internal sealed class QuorumReader(
                             || IsOnOldAndNewQuorums(cluster, slot, quorumCall.Fold(), needed)
                             ? quorumCall.Reading()
                             : quorumCall.WithLocalCopyNoted(
-                                await WriteBackAsync(cluster, key, quorumCall.Fold(), needed, sloppy, deadline, orderedSince)
+                                await WriteBackAsync(cluster, key, quorumCall.Fold(), needed, sloppy, deadline)
                             );
                     case ReadState.NeedsRepair:
                         counters.CountReadRepair();
                         var lacking = quorumCall.Unknowing();
-                        var repaired = await WriteBackAsync(cluster, key, quorumCall.Fold(), needed, sloppy, deadline, orderedSince);
+                        var repaired = await WriteBackAsync(cluster, key, quorumCall.Fold(), needed, sloppy, deadline);
                         if (lacking.Count > 0)
                         {
                             // The repair needs a fresh read, because the others may have answered this one before the record was lost.
@@ -312,26 +271,6 @@ internal sealed class QuorumReader(
                 quorumCall.LetGo();
             }
         }
-    }
-
-    private bool NeedsLeader(QuorumReadCall read, ReadState state, ReadOrder order, long began)
-    {
-        if (state == ReadState.Hopeless)
-        {
-            return order == ReadOrder.SecondTry || (!read.Newer.IsThere && (read.HasHeardOwners || read.EndsAsHeld));
-        }
-
-        // The unsure owners that were left out may be the only ones with a write that an unverified one has lost.
-        if (order == ReadOrder.SecondTry && read.LacksExtraOwner)
-        {
-            return true;
-        }
-
-        // Without a majority the read ignores holds, and returns what the reachable owners and stand-ins have. If the missing owners may
-        // only be slow, it goes to the leader instead.
-        return read.HasReachedOwners
-            ? read.IsHeld || read.Unsure.Count > 0 || read.Reading().StandIns > 0 || !PlainOrder.IsPrompt(began, limits, time)
-            : read.MayHaveSlowQuorum();
     }
 
     // True if enough old and new owners hold the result that no later read can return an older one, or if the quorums do not promise that.
@@ -388,7 +327,7 @@ internal sealed class QuorumReader(
             {
                 // The timeout grows with slow answers, which a bad disk causes too.
                 var timeout = limits.Timeout.Ticks;
-                var waitTimeout = hedges.In(cluster).BatchTimeout.Ticks;
+                var waitTimeout = hedges.In(cluster).Overdue.Ticks;
                 return new TimeSpan(Math.Clamp(waitTimeout, timeout / RepairsInTimeoutMax, timeout / RepairsInTimeoutMin));
             }
         }
@@ -396,27 +335,18 @@ internal sealed class QuorumReader(
         return null;
     }
 
-    // Writes the merged content of a read back to the owners that lack it. `orderedSince`: the start timestamp of a read that respects
-    // holds; null for any other.
+    // Writes the merged content of a read back to the owners that lack it.
     private async ValueTask<QuorumReading> WriteBackAsync(
         ClusterSnapshot cluster,
         Key key,
         ReadQuorum read,
         int needed,
         bool sloppy,
-        Deadline deadline,
-        long? orderedSince
+        Deadline deadline
     )
     {
         var slot = Slot.Of(key);
         var promised = MustBeMonotonic(cluster, slot, read, needed);
-        var ordered =
-            promised && orderedSince is { } began
-                ? new OrderedWrite(orderedWriteServices, cluster, StoreKey.Data(key), began)
-                {
-                    Order = sloppy ? WriteOrder.Preferred : WriteOrder.Required,
-                }
-                : null;
         var writeQuorum = OwnersNeeded.Of(cluster, slot);
         var repair = WriteBack.Begin(
             quorumWriteCallServices,
@@ -426,8 +356,7 @@ internal sealed class QuorumReader(
             read,
             writeQuorum,
             deadline,
-            onlyStale: !promised || cluster.Ring.StageOf(slot) == MoveStage.Settled,
-            ordered: ordered
+            onlyStale: !promised || cluster.Ring.StageOf(slot) == MoveStage.Settled
         );
         if (!promised)
         {
@@ -435,7 +364,7 @@ internal sealed class QuorumReader(
         }
 
         var written = await repair.DecideAsync(RepairWaitMax(cluster, slot, read));
-        if (written.State != WriteState.Done && !written.Newer.IsThere && !written.IsUnordered)
+        if (written.State != WriteState.Done && !written.Newer.IsThere)
         {
             // Not all stale owners could be repaired: any other member will do.
             written = await WriteBack
@@ -448,20 +377,12 @@ internal sealed class QuorumReader(
                     writeQuorum,
                     deadline,
                     onlyStale: false,
-                    missedCopy: sloppy ? MissedCopy.StandIn : MissedCopy.Leave,
-                    ordered: ordered
+                    missedCopy: sloppy ? MissedCopy.StandIn : MissedCopy.Leave
                 )
                 .DecideAsync();
         }
 
-        // A majority has answered this read, so it must not fall back. The caller can still leave out an owner that alone had room.
-        var hasFailed = written is { State: not WriteState.Done, Newer.IsThere: false };
         var isRefusedByDisk = written.Refusal is StoreWrite.Full or StoreWrite.ReadOnly;
-        if (ordered is not null && hasFailed && (written.IsUnordered || !isRefusedByDisk))
-        {
-            return Held;
-        }
-
         return written.State == WriteState.Done
             ? new QuorumReading(read.Merged, read.Answers, written.StandIns, "")
             : new QuorumReading(

@@ -21,11 +21,6 @@ internal sealed partial class QuorumWriteCall
                 _fold.AddStandInAsked(owner);
             }
 
-            if (_services.Reach.IsOutOfReach(_cluster, _cluster.Ring.AllOwners(_slot)[owner]))
-            {
-                AddUnable(owner, isByDisk: false);
-            }
-
             _fold.AddUnreachable(owner);
             if (mayHold)
             {

@@ -71,12 +71,11 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
     public bool GoesOn { get; init; } = true;
 
     /// <summary>Counts an owner that holds the container already.</summary>
-    public void Holds(int owner, CopyCounts verdict = CopyCounts.Yes)
+    public void Holds(int owner)
     {
         lock (_lock)
         {
             _fold.AddStored(owner);
-            AddVerdict(owner, verdict);
         }
     }
 
@@ -100,7 +99,7 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
 
         lock (_lock)
         {
-            AddOwn(owner, storing.Result, isLast: false);
+            AddOwn(owner, storing.Result);
         }
     }
 
@@ -136,9 +135,9 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
     /// </summary>
     public void SendAgain(int owner, PeerReply? answer)
     {
-        if (answer is PeerReply.Stored stored)
+        if (answer is PeerReply.Stored)
         {
-            Holds(owner, stored.Counts);
+            Holds(owner);
             return;
         }
 
@@ -187,24 +186,17 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
         OwnerSet missed;
         lock (_lock)
         {
-            var state = Decide();
-            var isUnordered = _fold.State == WriteState.Done && LacksWitnesses;
-            if (isUnordered && state == WriteState.Done)
-            {
-                _services.Counters.CountFallback();
-            }
-
+            var state = _fold.State;
             writing = new WriteResult(
                 state == WriteState.Pending ? WriteState.Unknown : state,
                 _fold.Stored,
                 _fold.StandIns,
                 _higherTime,
                 _refusal,
-                _detail ?? (isUnordered ? Unordered : "no answer came in time")
+                _detail ?? "no answer came in time"
             )
             {
                 TooLow = _highestMark,
-                IsUnordered = isUnordered,
                 Newer = _newer,
             };
             _isDecided = true;
@@ -241,7 +233,7 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
     {
         lock (_lock)
         {
-            var state = Decide();
+            var state = _fold.State;
             return (_expired || (GoesOn && _newer.IsThere)) && state == WriteState.Pending ? WriteState.Unknown : state;
         }
     }
@@ -256,7 +248,7 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
         var written = await storing;
         lock (_lock)
         {
-            AddOwn(owner, written, isLast: false);
+            AddOwn(owner, written);
         }
 
         Signal();
@@ -288,7 +280,7 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
             }
             else
             {
-                AddOwn(owner, written, PlainOrder.IsLast(_request.Container, local.Result));
+                AddOwn(owner, written);
             }
         }
 
@@ -315,11 +307,6 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
             PassOver(owner, mayHold);
             Signal();
             return;
-        }
-
-        if (Ordered is not null)
-        {
-            request = request with { Notice = Ordered.NoticeAt(node) };
         }
 
         var reply = refusal ?? await _services.Peers.CallAsync(node, _epoch, request, _deadline, CancellationToken.None);
@@ -355,8 +342,6 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
                     {
                         _higherTime = stored.Higher;
                     }
-
-                    AddVerdict(owner, stored.Counts);
                     break;
                 case PeerReply.Refused refused:
                     AddWritten(owner, refused.Reason, $"{node}: {refused.Detail}");
@@ -438,8 +423,7 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
             _cluster.PositionOfSelf(_slot) >= 0
                 ? await _services.Replica.ReadRecordAsync(request.Key, CancellationToken.None)
                 : new HeldContainer(await _services.HintStore.ReadAsync(request.Key, CancellationToken.None), Unknowing: false);
-        var reply =
-            held.Unknowing || !held.Container.Context.Covers(request.Container.Context)
+        return held.Unknowing || !held.Container.Context.Covers(request.Container.Context)
                 ? new PeerReply.Stale(stamp)
                 : await _services.Peers.CallAsync(
                     node,
@@ -452,12 +436,9 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
                     _deadline,
                     CancellationToken.None
                 );
-
-        // The owner has looked for a higher dot than that of the newer copy, which may itself be from a round that has missed the write.
-        return reply is PeerReply.Stored { Counts: CopyCounts.IfPrompt } && !PlainOrder.IsLast(request.Container, held.Container)
-            ? PeerReply.Stored.Of(CopyCounts.No)
-            : reply;
     }
+
+    private void AddOwn(int owner, StoreWrite written) => AddWritten(owner, written, OwnProblem(written));
 
     private void AddStale(int owner, ulong stamp)
     {
@@ -467,11 +448,6 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
 
     private void AddWritten(int owner, StoreWrite written, string detail)
     {
-        if (written is StoreWrite.Full or StoreWrite.ReadOnly)
-        {
-            AddUnable(owner, isByDisk: true);
-        }
-
         switch (written)
         {
             case StoreWrite.Done:
@@ -512,9 +488,6 @@ internal readonly record struct WriteResult(
 {
     /// <summary>The highest mark of the members that refused the container because of their mark; 0 if there are none.</summary>
     public HybridTime TooLow { get; init; }
-
-    /// <summary>True if W members hold a write that respects holds, but too few of their copies count.</summary>
-    public bool IsUnordered { get; init; }
 
     /// <summary>A newer topology than the one that the container was sent under, if a member has shown one.</summary>
     public Newer Newer { get; init; }

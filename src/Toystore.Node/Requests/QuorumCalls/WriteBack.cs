@@ -28,8 +28,7 @@ internal static class WriteBack
         bool onlyStale,
         OwnerSet also = default,
         MissedCopy missedCopy = MissedCopy.Leave,
-        IReadOnlyDictionary<int, ulong>? stamps = null,
-        OrderedWrite? ordered = null
+        IReadOnlyDictionary<int, ulong>? stamps = null
     )
     {
         var slot = Slot.Of(key);
@@ -37,7 +36,7 @@ internal static class WriteBack
         var owners = cluster.Ring.AllOwners(slot).Length;
         var readable = cluster.Ring.Owners(slot).Length;
         var request = new PeerRequest.Store(key, read.Merged, limits.Durability.ToStore(), TellHigher: false, Completes: false);
-        var quorumCall = new QuorumWriteCall(quorumWriteCallServices, cluster, request, needed, deadline, missedCopy) { Ordered = ordered };
+        var quorumCall = new QuorumWriteCall(quorumWriteCallServices, cluster, request, needed, deadline, missedCopy);
         for (var owner = 0; owner < owners; owner++)
         {
             var (holds, isStale) = owner < readable ? (read.HoldsMerged(owner), read.IsStale(owner)) : default;

@@ -158,26 +158,38 @@ public sealed class FailoverTests : IAsyncLifetime
     public async Task With_the_hub_as_the_master_all_nodes_agree_whatever_address_they_see()
     {
         _masterIsHub = true;
+        var master = -1;
+        await RedisServer.UntilAsync("all nodes know the leader", async () =>
+        {
+            master = _nodes.ToList().FindIndex(static node => node.Running?.Log?.Tenure is not null);
+            int[] named = [await MasterAsync(0, "127.0.3.1"), await MasterAsync(1, "127.0.3.2"), await MasterAsync(2, "127.0.3.3")];
+            return named.All(each => each == master);
+        });
         for (var client = 1; client <= 9; client++)
         {
-            Assert.Equal(0, await MasterAsync(asked: client % 3, $"127.0.1.{client}"));
+            Assert.Equal(master, await MasterAsync(asked: client % 3, $"127.0.1.{client}"));
         }
 
-        await using var sentinel = Sentinel(2).Connect("127.0.2.1");
+        int[] others = [(master + 1) % 3, (master + 2) % 3];
+        await using var sentinel = Sentinel(others[1]).Connect("127.0.2.1");
         await sentinel.AskAsync("SENTINEL REPLICAS mymaster");
-        await using var ofMaster = Redis(0).Connect("127.0.2.2");
-        await using var ofReplica = Redis(1).Connect("127.0.2.3");
+        await using var ofMaster = Redis(master).Connect("127.0.2.2");
+        await using var ofReplica = Redis(others[0]).Connect("127.0.2.3");
+        await using var ofOther = Redis(others[1]).Connect("127.0.2.4");
         await RedisServer.UntilAsync("the replica knows its role", async () =>
-            await ofReplica.AskAsync("ROLE") == "[slave 127.0.0.1 :7101 connected :0]"
+            await ofReplica.AskAsync("ROLE") == $"[slave 127.0.0.1 :{7101 + master} connected :0]"
         );
         Assert.Equal("[master :0 []]", await ofMaster.AskAsync("ROLE"));
-        Assert.StartsWith("[[:0 :16383 [127.0.0.1 :7101 ", await ofReplica.AskAsync("CLUSTER SLOTS"), StringComparison.Ordinal);
+        Assert.StartsWith($"[[:0 :16383 [127.0.0.1 :{7101 + master} ", await ofReplica.AskAsync("CLUSTER SLOTS"), StringComparison.Ordinal);
 
-        await _nodes[0].DisposeAsync();
-        await RedisServer.UntilAsync("the next member is the master", async () =>
-            await sentinel.AskAsync("SENTINEL GET-MASTER-ADDR-BY-NAME mymaster") == "[127.0.0.1 7102]"
-            && await ofReplica.AskAsync("ROLE") == "[master :0 []]"
-        );
+        await _nodes[master].DisposeAsync();
+        await RedisServer.UntilAsync("the next leader is the master", async () =>
+        {
+            var next = Array.FindIndex(others, node => _nodes[node].Running?.Log?.Tenure is not null);
+            return next >= 0
+                && await sentinel.AskAsync("SENTINEL GET-MASTER-ADDR-BY-NAME mymaster") == $"[127.0.0.1 {7101 + others[next]}]"
+                && await (next == 0 ? ofReplica : ofOther).AskAsync("ROLE") == "[master :0 []]";
+        });
     }
 
     [Fact]

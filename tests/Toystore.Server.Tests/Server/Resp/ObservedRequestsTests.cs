@@ -77,9 +77,9 @@ public sealed class ObservedRequestsTests : IAsyncLifetime
     [Fact]
     public async Task A_write_that_fails_counts_as_one_failure()
     {
-        _store.Rule = static _ => StoreWrite.Failed;
+        _store.Writable = StoreWrite.Full;
         await PipelineAsync("SET a 1", "SET b 2");
-        Assert.Equal(["set unknown", "set unknown"], _measured.Take());
+        Assert.Equal(["set disk_full", "set disk_full"], _measured.Take());
         Assert.Equal(2, (await _node.StatusAsync(TestContext.Current.CancellationToken)).Members[0].Node!.Failures);
     }
 

@@ -60,42 +60,6 @@ public sealed class PlainContainerTests
         );
 
     [Fact]
-    public void A_write_that_replaces_the_value_matches_the_full_container() =>
-        Gen.Select(
-                Containers,
-                Floors,
-                Dots,
-                Dots,
-                Expiries,
-                Gen.Int[0, Types.Length - 1].Select(index => Types[index]),
-                Gen.OneOf(Gen.Const(Container.Empty), Containers)
-            )
-            .Sample(
-                (whole, floor, last, of, expiry, type, read) =>
-                {
-                    if (!PlainContainer.TryFrom(whole, out var plain))
-                    {
-                        return;
-                    }
-
-                    plain.Under(floor);
-                    var seen = whole.Under(floor).Context.Join(read.Context).With(last);
-                    var fits = plain.TryCover(read.Context) && plain.TryCover(last);
-                    Assert.Equal(seen.Entries.Length <= PlainContainer.EntriesMax, fits);
-                    if (fits && plain.HasRoom)
-                    {
-                        var dot = of with { Time = At(10) };
-                        var deleted = plain;
-                        deleted.Put(dot, ValueKind.Tombstone, 0, null, 0);
-                        AssertSame(whole.Under(floor).Put(new Sibling(dot, default, kind: ValueKind.Tombstone), seen), deleted);
-                        plain.Put(dot, ValueKind.Bytes, Bytes.Length, expiry, ContainerCodec.SizeOfType(type));
-                        AssertSame(whole.Under(floor).Put(new Sibling(dot, Bytes, type, expiry), seen), plain);
-                    }
-                },
-                iter: Runs
-            );
-
-    [Fact]
     public void A_merge_matches_the_full_container_and_is_declined_only_if_the_new_version_does_not_replace_the_old() =>
         Gen.Select(Containers, Containers, Gen.Bool, Dots)
             .Sample(

@@ -42,7 +42,7 @@ public sealed class CopyReaderTests
         {
             var context = await cluster.PutAsync(0, "k", "old");
             await cluster.PassAsync(100);
-            cluster.Link(0, 2).Rule = request => request is PeerRequest.Store or PeerRequest.StorePlain ? Passage.Refuse : Passage.Deliver;
+            cluster.Link(0, 2).Rule = request => request is PeerRequest.Store ? Passage.Refuse : Passage.Deliver;
             cluster.Link(1, 2).Rule = cluster.Link(0, 2).Rule;
             await cluster.PutAsync(0, "k", "newer", context);
             for (var i = 0; i < 2; i++)

@@ -262,41 +262,20 @@ internal static class PeerGen
             }
     );
 
-    private static readonly Gen<PeerRequest> PlainStores = Gen.Select(Key, Bytes, Gen.Enum<Durability>(), (key, container, durability) =>
-        (PeerRequest)new PeerRequest.StorePlain(key, container, durability)
-    );
-
     // What may travel together.
-    private static readonly Gen<PeerRequest> Parts = Gen.OneOf(
-        Key.Select(key => (PeerRequest)new PeerRequest.ReadValue(key)),
-        Gen.Select(Key, Bytes, (key, value) =>
-            (PeerRequest)new PeerRequest.CoordinateWrite(key, new Value(value), PeerRequest.CoordinateWrite.Plain)
-        ),
-        Key.Select(key => (PeerRequest)new PeerRequest.ReadDigest(key)),
-        Key.Select(key => (PeerRequest)new PeerRequest.ReadLast(key)),
-        Gen.Select(Key, Gen.ULong, (key, notice) => (PeerRequest)new PeerRequest.ReadLast(key) { Notice = notice }),
-        Gen.Select(Key, Gen.ULong, (key, notice) => (PeerRequest)new PeerRequest.Withdraw(key, notice)),
-        Gen.Select(PlainStores, Gen.ULong, (store, notice) => (PeerRequest)((PeerRequest.StorePlain)store with { Notice = notice })),
-        PlainStores,
-        Gen.Select(Key, Containers, Gen.Enum<Durability>(), (key, container, durability) =>
-            (PeerRequest)new PeerRequest.Store(key, container, durability, TellHigher: false, Completes: false)
-        )
+    private static readonly Gen<PeerRequest> Parts = Gen.Select(Key, Containers, Gen.Enum<Durability>(), (key, container, durability) =>
+        (PeerRequest)new PeerRequest.Store(key, container, durability, TellHigher: false, Completes: false)
     );
 
     private static readonly Gen<PeerReply> PartialReplies = Gen.OneOf(
-        Gen.Select(Gen.ULong, MaybeValue(Bytes.Select(bytes => (ReadOnlyMemory<byte>)bytes)), (digest, value) =>
-            (PeerReply)new PeerReply.HeldValue(digest, value)
-        ),
         Gen.Select(Gen.ULong, Gen.Bool, (digest, unknowing) => (PeerReply)new PeerReply.HeldDigest(digest, unknowing)),
         Gen.ULong.Select(higher => (PeerReply)new PeerReply.Stored(new HybridTime(higher))),
-        Gen.Enum<CopyCounts>().Select(counts => (PeerReply)PeerReply.Stored.Of(counts)),
         Gen.Const<PeerReply>(PeerReply.Overloaded.Instance),
         Gen.Select(Text, Gen.Enum<RefusalCode>(), (detail, code) => (PeerReply)new PeerReply.Failed(detail) { Code = code })
     );
 
     public static readonly Gen<PeerRequest> Requests = Gen.OneOf(
         Parts.Array[1, 5].Select(each => (PeerRequest)new PeerRequest.Many(each)),
-        PlainStores,
         Gen.Select(Key, Containers, (key, container) =>
                 new PeerRequest.Store(key, container, Durability.Os, TellHigher: false, Completes: false)
             )
@@ -304,7 +283,6 @@ internal static class PeerGen
             .Select(each => (PeerRequest)new PeerRequest.StoreTogether(each)),
         Gen.Select(Key, Bytes, Gen.Bool, (key, from, removals) => (PeerRequest)new PeerRequest.ScanElements(key, from, removals)),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadContainer(key)),
-        Key.Select(key => (PeerRequest)new PeerRequest.ReadValue(key)),
         Gen.Select(Gen.Enum<ChannelKind>(), Bytes, Bytes, (kind, channel, message) =>
             (PeerRequest)new PeerRequest.Publish(kind, channel, message)
         ),
@@ -370,7 +348,6 @@ internal static class PeerGen
                     Newest = new Dot(new ActorId(new NodeId(node), 3), new HybridTime(reading)),
                     Stamp = stamp,
                     IsOffer = stamp % 2 == 1,
-                    IsNext = stamp % 3 == 1,
                 }),
         Bytes.Select(message => (PeerRequest)new PeerRequest.Rounds(message)),
         Bytes.Select(message => (PeerRequest)new PeerRequest.Register(message)),
@@ -381,22 +358,14 @@ internal static class PeerGen
         Gen.Byte.Select(number => (PeerRequest)new PeerRequest.SentinelClient($"::ffff:10.0.0.{number}", $"n{number:x}")),
         Gen.Select(Gen.UShort, Span, Text, (entries, last, user) => (PeerRequest)new PeerRequest.AskAccess(entries, last, user)),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadKept(key)),
-        Gen.Select(Key, Gen.ULong, (key, notice) => (PeerRequest)new PeerRequest.Withdraw(key, notice)),
-        Gen.Select(Key, Containers, Gen.ULong, (key, container, notice) =>
-            (PeerRequest)new PeerRequest.Store(key, container, Durability.Os, TellHigher: false, Completes: false) { Notice = notice }
+        Gen.Select(Key, WriteOptions, Gen.Bool, (key, options, fallsBack) =>
+            (PeerRequest)new PeerRequest.CoordinateWrite(key, null, options) { FallsBack = fallsBack }
         ),
-        Gen.Select(Key, WriteOptions, Gen.Enum<WriteOrder>(), Gen.Bool, (key, options, order, fallsBack) =>
-            (PeerRequest)new PeerRequest.CoordinateWrite(key, null, options with { Order = order }) { FallsBack = fallsBack }
-        ),
-        Key.Select(key => (PeerRequest)new PeerRequest.ReadLast(key)),
         Gen.Select(Gen.Int, Gen.Long, Gen.Byte, (hints, bytes, share) => (PeerRequest)new PeerRequest.AskRoom(hints, bytes, share))
     );
 
     public static readonly Gen<PeerReply> Replies = Gen.OneOf(
         PartialReplies.Array[1, 5].Select(each => (PeerReply)new PeerReply.Many(each)),
-        Gen.Select(Gen.ULong, MaybeValue(Bytes.Select(bytes => (ReadOnlyMemory<byte>)bytes)), (digest, value) =>
-            (PeerReply)new PeerReply.HeldValue(digest, value)
-        ),
         Gen.Long.Select(receivers => (PeerReply)new PeerReply.Published(receivers)),
         Gen.Select(Names, Gen.Long, (names, listeners) =>
             (PeerReply)new PeerReply.Channels([.. names.Select(name => new ChannelCount(name, listeners))])
@@ -408,9 +377,6 @@ internal static class PeerGen
         Names.Select(sources => (PeerReply)new PeerReply.Scripts(sources)),
         Gen.Select(Containers, Gen.Bool, (container, unknowing) => (PeerReply)new PeerReply.Held(container, unknowing)),
         Gen.Select(Gen.ULong, Gen.Bool, (digest, unknowing) => (PeerReply)new PeerReply.HeldDigest(digest, unknowing)),
-        Gen.Select(Gen.ULong[1, 5], Gen.ULong, Gen.Bool, (node, reading, unknowing) =>
-            (PeerReply)new PeerReply.LastWrite(new Dot(new ActorId(new NodeId(node), 3), new HybridTime(reading)), unknowing)
-        ),
         Gen.ULong.Select(higher => (PeerReply)new PeerReply.Stored(new HybridTime(higher))),
         Gen.Select(Gen.Enum<StoreWrite>(), Text, Gen.Enum<RefusalCode>(), (reason, detail, code) =>
             (PeerReply)new PeerReply.Refused(reason, detail) { Code = code }

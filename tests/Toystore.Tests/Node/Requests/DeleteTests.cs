@@ -39,6 +39,6 @@ public sealed class DeleteTests
         {
             var key = cluster.KeyWhere(owners => owners[0] == 0);
             Assert.IsType<WriteOutcome.Done>(await cluster[0].DeleteAsync(key, new WriteOptions { W = 3 }));
-            Assert.DoesNotContain(cluster.Fabric.Sent, sent => sent.Request is PeerRequest.Store or PeerRequest.StorePlain);
+            Assert.DoesNotContain(cluster.Fabric.Sent, sent => sent.Request is PeerRequest.Store);
         });
 }

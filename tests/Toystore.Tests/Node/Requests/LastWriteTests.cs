@@ -106,7 +106,7 @@ public sealed class LastWriteTests
             cluster.FollowAll(cluster.Leaving(1));
             cluster.Link(0, 1).Rule = static request => request is PeerRequest.CoordinateWrite ? Passage.Refuse : Passage.Deliver;
             await cluster.PutAsync(0, key, "second");
-            Assert.Contains(cluster.Fabric.Sent, static sent => sent.Request is PeerRequest.ReadLast);
+            Assert.Contains(cluster.Fabric.Sent, static sent => sent.Request is PeerRequest.ReadDigest or PeerRequest.ReadContainer);
             Assert.Equal("second", await cluster.ReadAsync(1, key));
         });
 
@@ -152,7 +152,7 @@ public sealed class LastWriteTests
         {
             var options = new WriteOptions { RequestId = new Guid(1, 2, 3, new byte[8]) };
             cluster.Link(0, 1).Rule = cluster.Link(0, 2).Rule = static request =>
-                request is PeerRequest.ReadLast ? Passage.Deliver : Passage.BreakBefore;
+                request is PeerRequest.ReadDigest or PeerRequest.ReadContainer ? Passage.Deliver : Passage.BreakBefore;
             Assert.IsType<WriteOutcome.Unknown>(await cluster[0].PutAsync("lww:k", TestCluster.Value("first"), options));
             cluster.Heal();
             await cluster.PassAsync(1);
@@ -206,7 +206,7 @@ public sealed class LastWriteTests
             await cluster.PutAsync(0, "lww:k", "first");
             var stores = 0;
             cluster.Link(1, 2).Rule = request =>
-                request is PeerRequest.ReadLast || (request is PeerRequest.Store && ++stores > 1) ? Passage.Refuse : Passage.Deliver;
+                request is PeerRequest.ReadDigest or PeerRequest.ReadContainer || (request is PeerRequest.Store && ++stores > 1) ? Passage.Refuse : Passage.Deliver;
             var written = 0;
             cluster.Nodes[1].Store.Rule = batch =>
                 alsoHere && batch.Changes[0].Key.Area == StoreArea.Data && ++written > 1 ? StoreWrite.Full : StoreWrite.Done;
@@ -230,8 +230,8 @@ public sealed class LastWriteTests
         link.Rule = request =>
         {
             delays.Clear();
-            delays.Enqueue(request is PeerRequest.Store or PeerRequest.StorePlain ? there : 0);
-            delays.Enqueue(request is PeerRequest.Store or PeerRequest.StorePlain ? back : 0);
+            delays.Enqueue(request is PeerRequest.Store ? there : 0);
+            delays.Enqueue(request is PeerRequest.Store ? back : 0);
             return Passage.Deliver;
         };
         link.Delay = () => TimeSpan.FromMilliseconds(delays.TryDequeue(out var delay) ? delay : 0);

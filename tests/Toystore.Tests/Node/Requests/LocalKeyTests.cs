@@ -113,6 +113,50 @@ public sealed class LocalKeyTests
         });
 
     [Fact]
+    public void Reads_and_writes_of_applications_go_on_as_local_ones_too() =>
+        LogWorld.Run(async cluster =>
+        {
+            cluster.Follow(WithLatePrefix(cluster, isLocal: true), 0);
+            await cluster.PutAsync(1, "late/k", "1");
+            Assert.Equal("1", await cluster.ReadAsync(2, "late/k"));
+            Assert.All(cluster.Nodes, static node => Assert.True(node.Engine.Snapshot.IsLocal("late/k"u8)));
+        });
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Without_regions_local_keys_do_not_wait_for_a_hung_leader(int members) =>
+        LogWorld.Run(new ClusterShape(members), async cluster =>
+        {
+            cluster.FollowAll(WithLatePrefix(cluster, isLocal: true));
+            await cluster.PassAsync(1000);
+            var leader = cluster.Leader();
+            var others = Enumerable.Range(0, members).Except([leader]).ToList();
+            foreach (var other in others)
+            {
+                cluster.Link(other, leader).Hold();
+                cluster.Link(leader, other).Hold();
+            }
+
+            // The leader is one of the key's owners, and the clients' nodes are the other two.
+            var key = cluster.KeyWhere(owners => owners.Contains(leader), "late/");
+            var owners = cluster.OwnersOf(key).Except([leader]).ToArray();
+            var global = cluster.CallAsync(owners[0], "set global 1");
+            var (_, milliseconds) = await cluster.TimeAsync(async () =>
+            {
+                Assert.Equal("OK", await cluster.CallAsync(owners[0], $"set {key} 1"));
+                Assert.Equal("1", await cluster.CallAsync(owners[1], $"get {key}"));
+                await cluster.PutAsync(owners[1], key, "2", TestCluster.ContextOf(await cluster[owners[1]].GetAsync(key)));
+                Assert.Equal("2", await cluster.ReadAsync(owners[0], key));
+                return await cluster.CallAsync(owners[0], $"del {key}");
+            });
+            Assert.InRange(milliseconds, 0, 100); // a question to the hung owner is hedged
+            Assert.False(global.IsCompleted);
+            Assert.Equal("nil", await cluster.CallAsync(owners[1], $"get {key}"));
+            await global;
+        });
+
+    [Fact]
     public void A_cart_takes_items_in_both_regions_during_a_cut_and_has_all_afterwards() => TestCluster.Run(Shape, async cluster =>
         {
             await AddAsync(0, "eggs");

@@ -297,7 +297,7 @@ public sealed class MovingSlotTests
                 cluster.FollowAll(Begun(cluster));
                 cluster.Fabric.Sent.Clear();
                 Assert.Equal("-", await cluster.ReadAsync(stays, key));
-                Assert.DoesNotContain(cluster.Fabric.Sent, sent => sent.Request is PeerRequest.Store or PeerRequest.StorePlain);
+                Assert.DoesNotContain(cluster.Fabric.Sent, sent => sent.Request is PeerRequest.Store);
             }
         );
 
@@ -372,8 +372,7 @@ public sealed class MovingSlotTests
             }
         });
 
-    private static bool CarriesWrite(PeerRequest request) =>
-        request is PeerRequest.Store or PeerRequest.StorePlain;
+    private static bool CarriesWrite(PeerRequest request) => request is PeerRequest.Store;
 
     // Returns the outcome of the update that meets the change, and the sum after one more.
     private static async Task<(WriteOutcome Outcome, int Sum)> AddAcrossChangeAsync(

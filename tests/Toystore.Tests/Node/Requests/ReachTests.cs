@@ -61,7 +61,7 @@ public sealed class ReachTests
             (string Name, bool IsSo)[] decisions =
             [
                 ("refuses writes", parts.Reach.TooFew(now, slot, OwnersNeeded.Of(now, slot), sloppy: true) is not null),
-                ("falls back", parts.Reach.LacksMajority(now, slot)),
+                ("falls back", parts.Reach.LacksWriters(now, slot)),
                 ("reads stale", parts.Reach.MayFallBack(Key, new ReadOutcome.Unavailable(2, 1, "late") { IsTransient = true })),
             ];
             Assert.Equal(expected, string.Join(", ", decisions.Where(each => each.IsSo).Select(each => each.Name)));
@@ -99,7 +99,6 @@ public sealed class ReachTests
             var reach = new Reach(parts.Cluster, parts.Peers, inDoubt, parts.Limits);
             var now = parts.Cluster.Now;
             var slot = Slot.Of(Key);
-            Assert.Equal(areTooFew, reach.LacksMajority(now, slot));
             Assert.Equal(areTooFew, reach.LacksReaders(now, slot, needed: 2));
             Assert.Equal(areTooFew, reach.LacksWriters(now, slot));
             return Task.CompletedTask;

@@ -164,9 +164,9 @@ public sealed class ReplaceTests
         {
             await cluster.PutAsync(0, Key, "before");
             cluster.Link(0, 1).Rule = static request =>
-                request is PeerRequest.Store or PeerRequest.StorePlain ? Passage.LoseRequest : Passage.Deliver;
+                request is PeerRequest.Store ? Passage.LoseRequest : Passage.Deliver;
             cluster.Link(0, 2).Rule = static request =>
-                request is PeerRequest.Store or PeerRequest.StorePlain ? Passage.LoseReply : Passage.Deliver;
+                request is PeerRequest.Store ? Passage.LoseReply : Passage.Deliver;
             var options = new WriteOptions
             {
                 RequestId = Guid.NewGuid(),
@@ -298,7 +298,7 @@ public sealed class ReplaceTests
                 var link = cluster.Link(0, other);
                 link.Rule = request =>
                 {
-                    if (request is PeerRequest.Store or PeerRequest.StorePlain)
+                    if (request is PeerRequest.Store)
                     {
                         link.Hold();
                     }

@@ -28,7 +28,7 @@ public sealed class SlowOwnerTests
     public void A_read_is_stale_only_with_evidence(Passage failure, bool isAtOwner) =>
         Run(failure, isAtOwner, static async (cluster, node) =>
         {
-            var ordered = new ReadOptions { IsOrdered = true };
+            var ordered = new ReadOptions { IsOfRedis = true };
             Assert.True(await cluster[node].GetAsync("{t}string", ordered) is ReadOutcome.Unavailable { IsTransient: true });
             Assert.Equal("TRYAGAIN", await AskAsync(cluster, node, "smembers {t}set"));
             Assert.Equal(0, cluster.Nodes.Sum(static each => each.Engine.Counters.StaleReads));
@@ -61,7 +61,7 @@ public sealed class SlowOwnerTests
             cluster.Isolate(2, Passage.LoseRequest);
             Assert.Equal("1", await AskAsync(cluster, 0, "del login"));
             Assert.IsType<ReadOutcome.Unavailable>(await cluster[2].GetAsync("login"));
-            Assert.IsType<ReadOutcome.Unavailable>(await cluster[2].GetAsync("login", new ReadOptions { IsOrdered = true }));
+            Assert.IsType<ReadOutcome.Unavailable>(await cluster[2].GetAsync("login", new ReadOptions { IsOfRedis = true }));
             Assert.Equal("TRYAGAIN", await AskAsync(cluster, 2, "get login"));
         });
 

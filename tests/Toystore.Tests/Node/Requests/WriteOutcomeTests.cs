@@ -2,6 +2,7 @@ using Toystore.Core.Versions;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
+using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Requests;
@@ -91,6 +92,15 @@ public sealed class WriteOutcomeTests
             {
                 Assert.IsType<WriteOutcome.Done>(outcome);
             }
+        });
+
+    [Fact]
+    public void A_SET_that_the_only_disk_fails_to_write_is_unknown() =>
+        TestCluster.Run(new ClusterShape(1), async cluster =>
+        {
+            Assert.Equal("OK", await cluster.CallAsync(0, "set k 1"));
+            cluster.Nodes[0].Store.Rule = static _ => StoreWrite.Failed;
+            Assert.Equal("UNKNOWN", await cluster.CallAsync(0, "set k 2"));
         });
 
     [Fact]

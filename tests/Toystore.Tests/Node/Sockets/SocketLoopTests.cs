@@ -199,24 +199,6 @@ public sealed class SocketLoopTests : IAsyncLifetime
     public async Task An_address_that_is_taken_says_so() =>
         await Assert.ThrowsAsync<AddressInUseException>(() => _loops.BindAsync(_listener.EndPoint, Cancel).AsTask());
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task An_action_for_the_next_round_runs_although_nothing_arrives_or_the_loop_ends(bool ends)
-    {
-        using var loop = new SocketLoop(_time);
-        var ran = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        loop.Run(() =>
-        {
-            _ = SocketLoop.TryRunAfterNextIteration(() => ran.SetResult(SocketLoop.TryRunAfterNextIteration(static () => { })));
-            if (ends)
-            {
-                loop.Dispose();
-            }
-        });
-        Assert.Equal(!ends, await ran.Task.WaitAsync(Cancel));
-    }
-
     [Fact]
     public async Task A_thread_that_hangs_is_replaced()
     {

@@ -18,9 +18,9 @@ public sealed class RefusalTests
     [Fact]
     public void A_text_gives_a_refusal_no_code()
     {
-        var received = Passed(new WriteOutcome.NotDone(NotDoneReason.Unavailable, Refusals.Held.Detail));
+        var received = Passed(new WriteOutcome.NotDone(NotDoneReason.Unavailable, Refusals.SlowOwners.Detail));
         Assert.Equal((RefusalCode.None, false), (received.Code, received.IsTransient));
-        Assert.False(received.Is(RefusalCode.Held));
+        Assert.False(received.Is(RefusalCode.SlowOwners));
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class RefusalTests
 
     [Fact]
     public void An_application_sees_no_code_in_an_outcome() =>
-        Assert.Equal(new WriteOutcome.NotDone(NotDoneReason.Unavailable, Refusals.Held.Detail), Refusals.Held);
+        Assert.Equal(new WriteOutcome.NotDone(NotDoneReason.Unavailable, Refusals.SlowOwners.Detail), Refusals.SlowOwners);
 
     [Fact]
     public void A_farewell_without_a_code_is_only_a_text_so_that_a_peer_of_any_version_can_read_it() =>
