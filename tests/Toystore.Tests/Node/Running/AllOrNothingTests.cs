@@ -47,6 +47,7 @@ public sealed class AllOrNothingTests
         );
 
     [Theory]
+    [Slow]
     [InlineData("rename new live")]
     [InlineData("eval redis.call('sunionstore','live','new')redis.call('del','new') 0")]
     [InlineData("del live;copy new live;del new")]

@@ -1,4 +1,3 @@
-using Toystore.Node.Requests;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
