@@ -88,7 +88,7 @@ internal static class RegionCommand
         {
             Description = "Fail over from a region that will never come back. Shows what can be lost, asks, and waits for the new voters.",
         };
-        var command = new Command("remove", "Remove a region. Its members hand over their writes and votes, and leave.") { name, lost };
+        var command = new Command("remove", "Remove a region. Its members hand over their writes, and leave.") { name, lost };
         return verb.Makes(command, parsed =>
             [new ClusterChange("remove-region") { Region = parsed.GetValue(name), Lost = parsed.GetValue(lost) }]
         );

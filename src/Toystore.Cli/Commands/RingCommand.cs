@@ -9,7 +9,7 @@ internal static class RingCommand
     public static Command Create(SharedOptions shared, Terminal terminal)
     {
         var key = new KeyArgument();
-        key.Text.Description = "Show the owners and the leader of this key.";
+        key.Text.Description = "Show the owners of this key, and the log's leader.";
         var ranges = new Option<bool>("--ranges") { Description = "Print every range of slots with the same owners." };
         var command = new Command("ring", "Show which nodes own which slots.") { ranges };
         key.AddTo(command, optional: true);

@@ -46,7 +46,7 @@ internal sealed class RequestMetrics
             "toystore.request.fallbacks",
             () => counters.Fallbacks,
             "{command}",
-            "Commands that this node ran without a vote, because a majority of their owners was out of reach."
+            "Commands that this node ran without the log, because that or their key was out of reach."
         );
         meter.CreateObservableCounter(
             "toystore.script.runs",

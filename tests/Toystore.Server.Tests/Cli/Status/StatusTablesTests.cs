@@ -18,10 +18,10 @@ public sealed class StatusTablesTests
         var status = Well with
         {
             Warnings = ["Settings differ."],
-            Problems = [new(ClusterProblem.LaggingOwners, [], "n1 is busy.", "Add tags.")],
+            Problems = [new(ClusterProblem.LaggingOwners, [], "n1 is busy.", "Add nodes.")],
         };
 
-        Assert.Equal(["All is well.", "Settings differ.", "n1 is busy.", "  Remedy: Add tags."], LinesAboveTheTables(status));
+        Assert.Equal(["All is well.", "Settings differ.", "n1 is busy.", "  Remedy: Add nodes."], LinesAboveTheTables(status));
     }
 
     [Fact]
@@ -48,6 +48,7 @@ public sealed class StatusTablesTests
         using var terminal = new TestTerminal { Environment = { ["TOYSTORE_TOKEN"] = GuardedServer.Token } };
 
         Assert.Equal(ExitCode.Done, await terminal.RunAsync("status", "--node", server.Address.Authority));
+        Assert.Contains("leader n1, voters n1", terminal.Output, StringComparison.Ordinal);
 
         Assert.StartsWith("The only node is up.", terminal.Output, StringComparison.Ordinal);
         Assert.Equal(!hasSchedule, terminal.Output.Split('╭')[0].Contains(NoBackups, StringComparison.Ordinal));

@@ -146,6 +146,13 @@ public sealed class PlayStepTests
     public void A_node_that_has_not_reported_yet_does_not_indicate_a_partition() =>
         Assert.Equal(PlayStep.Whole, PlayStep.Of(Whole, static (_, _) => null, []));
 
+    [Theory]
+    [InlineData("n1", null, "n1 leads.")]
+    [InlineData(null, null, "No node leads now.")]
+    [InlineData("n2", "n1", "n2 has taken over from n1.")]
+    public void The_leader_is_named_with_the_one_that_it_has_replaced(string? leader, string? former, string text) =>
+        Assert.Equal($"{text} Voters: n1, n2, n3. A write needs 2 of them.", PlayStep.SayLeader(new(leader, Whole[0], 2), former));
+
     private static Func<string, string, string?> All(string state) => (_, _) => state;
 
     private static Func<string, string, string?> Across(string state) => (node, other) => node == "n1" || other == "n1" ? state : "alive";
