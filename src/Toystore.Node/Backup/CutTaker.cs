@@ -13,7 +13,7 @@ namespace Toystore.Node.Backup;
 
 /// <summary>
 /// Takes a <em>cut</em>: snapshots at all members that show one point of the log (docs/protocols/backup.md). Operations go on meanwhile;
-/// only their records wait at the leader.
+/// only their records wait at the leader, and new quorum writes at their nodes.
 /// </summary>
 internal sealed class CutTaker(
     CurrentCluster current,
@@ -27,27 +27,31 @@ internal sealed class CutTaker(
 )
 {
     /// <summary>Takes a cut. If the log is out of reach, its snapshots may lack any of the log's last writes, and say so.</summary>
-    /// <exception cref="BackupException">The leader or the topology has changed meanwhile.</exception>
+    /// <exception cref="BackupException">The leader or the topology has changed meanwhile, or a step took too long.</exception>
     public async Task<BackupCut> TakeAsync()
     {
         var cluster = current.Now;
         var id = (long)(random.Next() | 1);
         var asked = cluster.MembersOf(cluster.Voters, cluster.Local);
+        var writers = cluster.MembersOf(cluster.Whole);
         try
         {
             // A hint is dropped only once owners have it. So in this order, a write that is being delivered is in one of the snapshots.
             var members = await AskAsync(cluster, asked, new PeerRequest.OfCut(id, CutStep.TakeHints, default));
             await RunAsync(RecordCommands.Flush(FlushScope.All)); // leaves little for the pause
+            var gated = await AskAsync(cluster, writers, new PeerRequest.OfCut(id, CutStep.CloseGate, default));
             var positions = await RunAsync(RecordCommands.Pause(id)) as Reply.Bulk;
             members = await AskAsync(cluster, members, new PeerRequest.OfCut(id, CutStep.TakeCopies, positions?.Bytes ?? default));
+            var opening = AskAsync(cluster, gated, new PeerRequest.OfCut(id, CutStep.OpenGate, default));
             var hasLasted = positions is null || await RunAsync(RecordCommands.Resume(id)) is Reply.Simple;
+            hasLasted &= (await opening).Count == gated.Count;
             return hasLasted && current.Now.Epoch == cluster.Epoch && members.Contains(cluster.Self)
                 ? new BackupCut(id, [.. members.Select(static member => $"{member}")])
-                : throw Interrupted("The leader or the topology has changed, or a disk was too slow.");
+                : throw Interrupted("The leader or the topology has changed, or a node was too slow.");
         }
         catch (BackupException)
         {
-            await AskAsync(cluster, asked, new PeerRequest.OfCut(id, CutStep.Drop, default));
+            await AskAsync(cluster, writers, new PeerRequest.OfCut(id, CutStep.Drop, default));
             throw;
         }
     }

@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Core.Placement;
+using Toystore.Node.Clients;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
@@ -15,6 +16,7 @@ internal sealed class HeldCuts(
     SlotKnowledge knowledge,
     HintStore hints,
     Positions positions,
+    QuorumWriteGate gate,
     Func<Action, Task> runAside,
     TimeProvider time
 ) : IDisposable
@@ -40,9 +42,11 @@ internal sealed class HeldCuts(
             return request.Step switch
             {
                 CutStep.TakeHints => await TakeHintsAsync(epoch, request.Id),
+                CutStep.CloseGate => CloseGate(request.Id),
                 CutStep.TakeCopies => await TakeCopiesAsync(request),
+                CutStep.OpenGate => gate.TryOpen(request.Id) ? PeerReply.Here.Instance : Gone,
                 CutStep.Keep => Use(request.Id) is null ? Gone : PeerReply.Here.Instance,
-                _ => Drop(cut => cut.Id == request.Id),
+                _ => End(request.Id),
             };
         }
         catch (Exception problem) when (problem is StoreException or ObjectDisposedException)
@@ -75,6 +79,18 @@ internal sealed class HeldCuts(
         }
 
         return PeerReply.Here.Instance;
+    }
+
+    private PeerReply.Here CloseGate(long id)
+    {
+        gate.Close(id);
+        return PeerReply.Here.Instance;
+    }
+
+    private PeerReply.Here End(long id)
+    {
+        gate.TryOpen(id);
+        return Drop(cut => cut.Id == id);
     }
 
     // Floors, roots and positions are read before the snapshot, which therefore has all that they vouch for.

@@ -35,6 +35,7 @@ internal sealed class Ways(
     QuorumWriteCallServices writeCalls,
     TopologyLearner learner,
     OutsideVersions outside,
+    QuorumWriteGate gate,
     Reach reach,
     NodeCounters counters,
     TimerWheel wheel
@@ -278,6 +279,11 @@ internal sealed class Ways(
             return Refusals.TooFewVoters;
         }
 
+        if (needsLog || !isBelowOverlap)
+        {
+            await gate.PassAsync(deadline);
+        }
+
         // A delete without a context removes only what it finds, and the copies may not have the value yet.
         var deletesWhatItFinds = write is { Value: null, Options.Context: null };
         if (BuildsOnCopies(write) && (needsLog || !isBelowOverlap || deletesWhatItFinds) && await CatchUpAsync(write) is { } problem)
@@ -320,9 +326,12 @@ internal sealed class Ways(
         {
             var stamp = log.Stamp;
             var reading = await ReadOwnersAsync(cluster, key, covering, sloppy: !isStrict, deadline);
-            if (reading.Container is null && !isStrict && covering > 1 && reach.LacksReaders(cluster, slot, covering))
+
+            // The owners that are out of reach have not taken it either. Of the others, one that is being refilled answers no read.
+            var lacksOwners = reach.LacksReaders(cluster, slot, reading is { Answers: > 0, Transient: null } ? copies : covering);
+            if (reading.Container is null && !isStrict && covering > 1 && lacksOwners)
             {
-                covering--; // the owners that are out of reach have not taken it either
+                covering--;
                 continue;
             }
 

@@ -109,23 +109,6 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     /// <summary>Returns the records that have arrived, and forgets them.</summary>
     public List<Key> TakeArrivals() => [.. Interlocked.Exchange(ref _arrivals, [])];
 
-    /// <summary>True if the element in memory is the last value of a record, and has as many versions.</summary>
-    public bool Agrees(Key record, Container container)
-    {
-        var values = 0;
-        var last = default(Dot);
-        foreach (var version in container.Siblings)
-        {
-            if (version.Kind == ValueKind.Element)
-            {
-                values++;
-                last = version.Dot;
-            }
-        }
-
-        return Find(record) is { } element ? element.Dot == last && values == 1 + (element.EarlierDots?.Length ?? 0) : values == 0;
-    }
-
     /// <summary>Adds the packed elements of the key's record to the collection, in the place of any earlier ones.</summary>
     public void ShowPacked(PackedElements packed, CollectionHead head)
     {

@@ -53,15 +53,21 @@ internal sealed partial class CollectionCache(long share, IHeap? heap, Collectio
         }
     }
 
-    /// <inheritdoc/>
-    public ValueTask DisposeAsync()
+    /// <summary>Stops measuring the heap.</summary>
+    public void Stop()
     {
         lock (_lock)
         {
             _timer?.Dispose();
             _timer = null;
-            return default;
         }
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync()
+    {
+        Stop();
+        return default;
     }
 
     /// <summary>Measures the heap, evicts what no longer fits, and returns the capacity in bytes.</summary>
@@ -116,21 +122,6 @@ internal sealed partial class CollectionCache(long share, IHeap? heap, Collectio
         lock (_lock)
         {
             Use(cached, promotes: _stableBytes + cached.Memory <= StableBytesMax);
-        }
-    }
-
-    /// <summary>
-    /// Notes that a job will run again once it has all of these collections. If several are on probation, each load could evict another of
-    /// them for ever, so they become stable.
-    /// </summary>
-    public void KeepTogether(List<CachedCollection> needed)
-    {
-        lock (_lock)
-        {
-            if (needed.Count(cached => cached.Entry?.List != _stable) > 1)
-            {
-                needed.ForEach(cached => Use(cached, promotes: true));
-            }
         }
     }
 

@@ -45,11 +45,11 @@ internal sealed class CollectionReloads(ILogger log, TimeProvider time)
         }
     }
 
-    /// <summary>Publishes the metrics of the reloads, and of their cache.</summary>
-    public void Publish(Meter meter, CollectionCache cache)
+    /// <summary>Publishes the metrics of the reloads, and of the memory that collections take and may take.</summary>
+    public void Publish(Meter meter, Func<long> memory, Func<long> capacity)
     {
-        meter.CreateObservableGauge("toystore.collection.memory", () => cache.Bytes, "By", "Memory of the cached collections.");
-        meter.CreateObservableGauge("toystore.collection.capacity", cache.FitToHeap, "By", "Memory that collections may take now.");
+        meter.CreateObservableGauge("toystore.collection.memory", memory, "By", "Memory of the cached collections.");
+        meter.CreateObservableGauge("toystore.collection.capacity", capacity, "By", "Memory that collections may take now.");
         meter.CreateObservableCounter("toystore.collection.reloads", () => Count, "{load}", "Collections loaded again after an eviction.");
         meter.CreateObservableCounter("toystore.collection.reloaded", () => Bytes, "By", "Memory of the collections loaded again.");
     }

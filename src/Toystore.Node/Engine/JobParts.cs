@@ -105,7 +105,7 @@ internal sealed class JobParts
         if (seams.Meter is { } meter)
         {
             Commands.PublishWaits(meter);
-            Reloads.Publish(meter, Cache);
+            Reloads.Publish(meter, () => CollectionBytes, () => (LeadersCache ?? Cache).FitToHeap());
             new QueueMetrics(
                 parts.Cluster,
                 parts.Reach,
@@ -121,8 +121,13 @@ internal sealed class JobParts
     /// <summary>The parts of the cluster's log.</summary>
     public LogParts Log { get; }
 
-    /// <summary>The collections in this node's memory.</summary>
+    /// <summary>The collections of merged operations.</summary>
     public CollectionCache Cache { get; }
+
+    /// <summary>An estimate of the memory that those and the leader's collections take, in bytes.</summary>
+    public long CollectionBytes => Cache.Bytes + (LeadersCache?.Bytes ?? 0);
+
+    private CollectionCache? LeadersCache => (Log.Log.Tenure as Tenure)?.Collections;
 
     public CollectionReloads Reloads { get; }
 

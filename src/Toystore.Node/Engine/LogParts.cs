@@ -87,6 +87,7 @@ internal sealed class LogParts
         );
         Calls = new LogCalls(Pipeline, copies.Positions, basis.Cluster, seams.Time);
         Delivery = new OutsideDelivery(copies.Outside, copies.Replica, Calls, Finder, basis.Cluster, seams.Time);
+        Gate = new QuorumWriteGate(basis.Wheel, seams.Time);
         requests.Router.Ways = new Ways(
             Calls,
             Finder,
@@ -108,6 +109,7 @@ internal sealed class LogParts
             parts.QuorumWriteCallServices,
             parts.Learner,
             copies.Outside,
+            Gate,
             parts.Reach,
             basis.Counters,
             basis.Wheel
@@ -130,6 +132,8 @@ internal sealed class LogParts
     public Pipeline Pipeline { get; }
 
     public LogCalls Calls { get; }
+
+    public QuorumWriteGate Gate { get; }
 
     public OutsideDelivery Delivery { get; }
 
@@ -184,7 +188,8 @@ internal sealed class LogParts
         var behind = new WriteBehind(Log, backlog, entries, _owners, cluster, _requests.Reach, seams.Intervals, limits, time);
         entries.BeginTerm(cluster.Now.Electorate!.UnbrokenSince);
 
-        var collections = new CollectionCache(seams.CollectionCacheBytes, heap: null, _reloads, time);
+        var collections = new CollectionCache(seams.CollectionCacheBytes, seams.Heap, _reloads, time);
+        collections.Start();
         var names = new KnownNames();
         var keys = new HotKeys(backlog, entries, behind, names, collections, cluster, seams.CollectionCacheBytes, time);
         var stamp = new Stamp(random);

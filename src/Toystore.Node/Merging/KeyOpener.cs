@@ -14,10 +14,6 @@ internal sealed class KeyOpener(KeyReader reader, CollectionCache cache, Collect
     private const int KeysAtOnce = 64;
 
     private static readonly Reply StillLoading = Errors.Of(ErrorCause.Busy, "The key is still being loaded; nothing was done.");
-    private static readonly Reply NoMemory = Errors.Of(
-        ErrorCause.Transient,
-        "The node ran out of memory while loading the key; nothing was done. If this persists, give the nodes more memory."
-    );
 
     /// <summary>Adds keys to a keyspace, in their slot's turn. Returns the operation's reply if that fails; otherwise null.</summary>
     public async Task<Reply?> OpenAsync(ClusterSnapshot cluster, List<Key> wanted, Keyspace keys, Deadline deadline)
@@ -64,7 +60,7 @@ internal sealed class KeyOpener(KeyReader reader, CollectionCache cache, Collect
         if (cached.LacksMemory)
         {
             cache.Remove(key);
-            return (null, NoMemory);
+            return (null, KeyLoader.NoMemory);
         }
 
         cached.ShowPacked(reading.Record.Packed, head);

@@ -39,15 +39,16 @@ internal sealed class ClusterInspection(
     /// <summary>Returns the copy of each owner in every region, in order of preference. Nothing is merged or repaired.</summary>
     public async ValueTask<CopiesReport> CopiesAsync(Key key, CancellationToken cancellationToken = default)
     {
+        var deadline = Deadline.After(WaitTimeout, time);
+
         // Somebody who looks at a key after writing it expects to find the write.
         if (cluster().IsLogged(key))
         {
-            await ways!.TryFlushAsync(FlushScope.All, Deadline.After(WaitTimeout, time));
+            await ways!.TryFlushAsync(FlushScope.All, Deadline.After(WaitTimeout / 2, time));
         }
 
         var snapshot = cluster().Whole;
         var slot = Slot.Of(key);
-        var deadline = Deadline.After(WaitTimeout, time);
         var asked = snapshot
             .Ring.Placement(slot)
             .All.ToArray()

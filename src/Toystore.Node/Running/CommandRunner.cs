@@ -177,6 +177,11 @@ internal sealed class CommandRunner(
         }
 
         failure ??= bytesBound > openBytesMax ? ExcessOf(job, attempts) : null;
+        if (!areOpen && failure is null)
+        {
+            workspace.Await([.. job.Keys, .. attempts?.Found ?? []]);
+        }
+
         return areOpen && failure is null;
     }
 

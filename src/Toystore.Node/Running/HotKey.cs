@@ -29,6 +29,9 @@ internal sealed class HotKey(Key key)
     /// <summary>The collection, if it has element records; null if it has none, or they are not in memory.</summary>
     public CachedCollection? Elements { get; set; }
 
+    /// <summary>True if an operation waits to use the collection, which then stays even if the cache has evicted it.</summary>
+    public bool IsAwaited { get; set; }
+
     /// <summary>The reason why operations have to wait for the key, if any.</summary>
     public HotKeyState State { get; set; }
 

@@ -38,6 +38,9 @@ internal sealed class HotKeys(
     /// <summary>The number of keys.</summary>
     public int Count => _keys.Count;
 
+    /// <summary>The collections that have element records. Safe to use from any thread.</summary>
+    public CollectionCache Collections => collections;
+
     /// <summary>The timestamp of the present turn.</summary>
     public long Timestamp { get; set; }
 
@@ -155,6 +158,11 @@ internal sealed class HotKeys(
         {
             _unvisited--;
             var hot = _byAge.Dequeue();
+            if (hot is { Elements: { Entry: null }, State: HotKeyState.Idle, IsAwaited: false })
+            {
+                hot.Elements = null; // a busy key would otherwise keep it in memory, whatever the cache's limit
+            }
+
             var rest =
                 hot.Record.Has(ValueKind.Counter) ? TimeSpan.Zero // its shares end under a floor, which only a load brings
                 : _bytes > bytesMax ? RestWhenFull

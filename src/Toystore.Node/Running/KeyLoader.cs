@@ -24,6 +24,12 @@ internal sealed class KeyLoader(
     CurrentCluster cluster
 )
 {
+    /// <summary>The reply to an operation whose collection does not fit into memory.</summary>
+    public static readonly Reply NoMemory = Errors.Of(
+        ErrorCause.Transient,
+        "The node ran out of memory while loading the key; nothing was done. If this persists, give the nodes more memory."
+    );
+
     private const int LoadBytesMax = 32 << 20; // an operation whose keys are too large is then refused before it asks for the rest
 
     private static readonly Reply InDoubt = Errors.Of(
@@ -146,6 +152,7 @@ internal sealed class KeyLoader(
         }
 
         hot.State = HotKeyState.Loading;
+        hot.IsAwaited = true;
         _ = LoadElementsAsync(hot, elements, keys.NeededForElementsOf(hot));
         return false;
     }
@@ -157,10 +164,11 @@ internal sealed class KeyLoader(
         var outside = new List<Effect>();
         var arrivals = elements.TakeArrivals();
         elements.HidePacked();
-        var failure = elements.IsLoaded
-            ? await ReadArrivalsAsync(arrivals, needed, Take)
-            : await owners.ReadElementsAsync(new WantedRecord(hot.Key, needed), Take);
+        var reading = ReadAsync();
+        elements.Loading = reading;
+        var failure = await reading;
         await log.Turn;
+        collections.NoteLoaded(elements);
         hot.State = HotKeyState.Idle;
         if (failure is not null)
         {
@@ -184,6 +192,20 @@ internal sealed class KeyLoader(
         elements.IsLoaded = true;
         elements.CompleteAtHeadDigest = 0;
         keys.SetElements(hot, elements);
+
+        async Task<Reply?> ReadAsync()
+        {
+            try
+            {
+                return elements.IsLoaded
+                    ? await ReadArrivalsAsync(arrivals, needed, Take)
+                    : await owners.ReadElementsAsync(new WantedRecord(hot.Key, needed), Take, () => collections.UntilRoomAsync(elements));
+            }
+            catch (OutOfMemoryException)
+            {
+                return collections.TryMakeRoom() ? Reply.SendAgain.Instance : NoMemory;
+            }
+        }
 
         void Take(Key record, Container copy)
         {

@@ -92,28 +92,38 @@ internal sealed class OwnerCalls(
     }
 
     /// <summary>Reads all element records of a collection. Returns the error if that fails; otherwise null.</summary>
-    public Task<Reply?> ReadElementsAsync(WantedRecord collection, Action<Key, Container> take)
+    /// <param name="collection">The collection.</param>
+    /// <param name="take">Takes a record.</param>
+    /// <param name="untilRoomAsync">Completes when there is memory for another page.</param>
+    public async Task<Reply?> ReadElementsAsync(WantedRecord collection, Action<Key, Container> take, Func<ValueTask> untilRoomAsync)
     {
         var from = ReadOnlyMemory<byte>.Empty;
-        return AskInTurnAsync(
-            Slot.Of(collection.Key),
-            () => new OwnerRequest.ReadElements(collection, from),
-            answer =>
+        while (true)
+        {
+            var failure = await AskInTurnAsync(Slot.Of(collection.Key), () => new OwnerRequest.ReadElements(collection, from), TakePage);
+            if (failure is not null || from.IsEmpty)
             {
-                if (answer is not OwnerAnswer.Elements(var records, var next))
-                {
-                    return LoadStep.Unanswered;
-                }
-
-                foreach (var (key, container) in records)
-                {
-                    take(key, container);
-                }
-
-                from = next;
-                return next.IsEmpty ? LoadStep.Done : LoadStep.Further;
+                return failure;
             }
-        );
+
+            await untilRoomAsync();
+        }
+
+        LoadStep TakePage(OwnerAnswer answer)
+        {
+            if (answer is not OwnerAnswer.Elements(var records, var next))
+            {
+                return LoadStep.Unanswered;
+            }
+
+            foreach (var (key, container) in records)
+            {
+                take(key, container);
+            }
+
+            from = next;
+            return LoadStep.Done;
+        }
     }
 
     // Asks the owners of a slot one after the other, and again after a pause, for as long as the load gets further.

@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Clocks;
+using Toystore.Node.Collections;
 using Toystore.Node.Jobs;
 using Toystore.Node.Logs;
 using Toystore.Node.Runtime;
@@ -30,6 +31,9 @@ internal sealed class Tenure(
 
     /// <summary>The number of keys in memory.</summary>
     public int HotKeys => keys.Count;
+
+    /// <inheritdoc cref="Running.HotKeys.Collections"/>
+    public CollectionCache Collections => keys.Collections;
 
     /// <inheritdoc cref="WriteBehind.BacklogBytes"/>
     public long BacklogBytes => behind.BacklogBytes;
@@ -70,6 +74,7 @@ internal sealed class Tenure(
     public void End()
     {
         _isOver = true;
+        Collections.Stop();
         foreach (var receipt in receipts.All)
         {
             receipt.Batch?.Answer(BatchAnswer.Interrupted.Instance);

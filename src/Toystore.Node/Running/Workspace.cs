@@ -64,8 +64,18 @@ internal sealed class Workspace
             return false;
         }
 
+        hot.IsAwaited = false;
         Keys.Open(hot.Open(_now));
         return true;
+    }
+
+    /// <summary>Keeps the collections of an operation that waits, since each load could otherwise evict another of them for ever.</summary>
+    public void Await(IEnumerable<Key> keys)
+    {
+        foreach (var key in keys)
+        {
+            _hot.Find(key)?.IsAwaited = true;
+        }
     }
 
     /// <summary>Returns a key if memory has it, without opening it. Otherwise begins to load it.</summary>

@@ -1,4 +1,5 @@
 using Toystore.Node.Cluster;
+using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Watching;
@@ -11,6 +12,8 @@ internal sealed partial class Feed
 {
     private readonly List<CatchUpWait> _catchUps = [];
     private readonly HashSet<FeedStream> _lagging = []; // too slow for a catch-up, and not waited for until they are drained
+    private Task _flush = Task.CompletedTask; // the last one that has begun
+    private Task<bool>? _nextFlush;
 
     /// <summary>
     /// Completes when the feed has the observations of all writes that were acknowledged before this call. Waits for the log to be written
@@ -19,9 +22,31 @@ internal sealed partial class Feed
     /// <param name="onlyLocal">True to wait only for the observations of local keys, which need no other region.</param>
     public async Task<CatchUp> CatchUpAsync(bool onlyLocal = false)
     {
-        var isWritten = onlyLocal || await TryFlushAsync();
+        var isWritten = onlyLocal || await JoinFlushAsync();
         var polled = await PollAllAsync(onlyLocal);
         return isWritten ? polled : CatchUp.Lagging;
+    }
+
+    // A flush under way may have begun before the caller's write, so all who come meanwhile share the next.
+    private Task<bool> JoinFlushAsync()
+    {
+        lock (Lock)
+        {
+            return _nextFlush ??= FlushAfterAsync(_flush, Deadline.After(_limits.Timeout / 4, _time));
+        }
+    }
+
+    private async Task<bool> FlushAfterAsync(Task earlier, Deadline deadline)
+    {
+        await Task.Yield(); // leaves the lock
+        await earlier;
+        lock (Lock)
+        {
+            _flush = _nextFlush!;
+            _nextFlush = null;
+        }
+
+        return await Ways.TryFlushAsync(FlushScope.All, deadline);
     }
 
     private Task<CatchUp> PollAllAsync(bool onlyLocal)

@@ -113,13 +113,19 @@ internal enum CutStep : byte
     /// <summary>Takes the snapshot from which its hints are read.</summary>
     TakeHints,
 
+    /// <summary>Keeps its quorum writes from beginning.</summary>
+    CloseGate,
+
     /// <summary>Takes the snapshot from which its copies are read.</summary>
     TakeCopies,
+
+    /// <summary>Lets its quorum writes go on. Fails if one could not wait for that.</summary>
+    OpenGate,
 
     /// <summary>Keeps the snapshots from expiring.</summary>
     Keep,
 
-    /// <summary>Drops the snapshots.</summary>
+    /// <summary>Drops the snapshots, and lets its quorum writes go on.</summary>
     Drop,
 }
 

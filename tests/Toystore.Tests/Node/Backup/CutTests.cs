@@ -66,6 +66,32 @@ public sealed class CutTests
             await AssertOneMomentAsync(world, await backingUp);
         });
 
+    // The second owner takes its snapshot late, so it would have a write that follows one which the leader holds back.
+    [Theory]
+    [InlineData(500, "")]
+    [InlineData(1900, "logged=1 quorum=1")] // the write cannot wait for so long, and the backup takes another cut
+    public void A_quorum_write_is_in_a_backup_only_with_the_writes_that_ended_before_it(int delay, string lines) =>
+        BackupWorld.RunSettled(3, async world =>
+        {
+            var cluster = world.Cluster;
+            var isLate = false;
+            cluster.Link(0, 1).DelayOf = request =>
+            {
+                var isFirst = !isLate && request is PeerRequest.OfCut { Step: CutStep.TakeCopies };
+                isLate |= isFirst;
+                return TimeSpan.FromMilliseconds(isFirst ? delay : 0);
+            };
+            var backingUp = world.BackUpAsync();
+            while (!isLate && !backingUp.IsCompleted)
+            {
+                await cluster.PassAsync(1);
+            }
+
+            Assert.Equal("OK", await cluster.AskAsync(2, "set logged 1"));
+            await cluster.PutAsync(2, "quorum", "1", w: 2);
+            Assert.Equal(lines, string.Join(' ', await BackupWorld.LinesAsync(world.Archive, await backingUp)));
+        });
+
     [Fact]
     public void A_quorum_write_does_not_bring_half_of_a_later_transaction_to_the_copies() => BackupWorld.RunSettled(3, static async world =>
         {

@@ -45,29 +45,30 @@ public sealed class SurveyTests
             Assert.Equal(("a", null), await ContentAsync(cluster, owners[0]));
         });
 
-    [Fact]
-    public void A_hint_that_is_delivered_while_a_slot_is_read_is_seen_in_one_of_its_places() => TestCluster.Run(Five, async cluster =>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_hint_that_is_delivered_while_a_slot_is_read_is_seen_in_one_of_its_places(bool isOfCut) =>
+        TestCluster.Run(Five, async cluster =>
         {
             var (owners, others) = await WriteToStandInsAsync(cluster, node => cluster.PutAsync(node, Cart, "a"));
-            foreach (var other in others)
-            {
-                // The second question reaches the stand-ins when they have delivered, and the owners before that.
-                var link = cluster.Link(owners[0], other);
-                var asked = 0;
-                link.Rule = request =>
-                {
-                    link.Delay = request is PeerRequest.ScanSlots && ++asked == 2 ? static () => TimeSpan.FromSeconds(4.5) : null;
-                    return Passage.Deliver;
-                };
-            }
 
-            var reading = ContentAsync(cluster, owners[0]);
-            await Pump.SettleAsync();
+            // The question for copies reaches the owners at once, and the stand-ins when they have delivered.
+            cluster.Delay(owners[0], IsForCopies, 1900, others);
+            var query = new SlotQuery([Slot.Of(Cart).Index], SlotDetail.Keys, [], null);
+            var reading = isOfCut
+                ? AskAsync(cluster, owners[0], Cart, SlotDetail.Keys)
+                : cluster.Nodes[owners[0]].Engine.Backup.ReadSlotsAsync(query, default);
+            await cluster.PassAsync(10);
             cluster.Heal();
-            await cluster.PassAsync(4_400);
+            await cluster.PassAsync(1800);
             Assert.False(reading.IsCompleted);
             Assert.Equal(1, await cluster.RecordsAsync(owners[1]));
-            Assert.Equal(("a", null), await reading);
+            var page = await reading;
+            Assert.Equal((Cart, null), (Assert.Single(page.Entries).Key, page.Slots[0].Doubt));
+
+            static bool IsForCopies(PeerRequest request) =>
+                request is PeerRequest.OfCut { Step: CutStep.TakeCopies } or PeerRequest.ScanSlots { Cut: 0, OfHints: false };
         });
 
     [Fact]
@@ -140,11 +141,11 @@ public sealed class SurveyTests
         {
             await cluster.PutAsync(0, Cart, "a", w: 3);
             await cluster.AskAsync(0, "sadd {cart}set x y");
-            await Pump.SettleAsync();
+            await cluster.PassAsync(LogWorld.Settling);
             cluster.Nodes.ForEach(node =>
             {
                 node.Store.Writable = state;
-                node.Store.Rule = _ => state;
+                node.Store.Rule = batch => batch.MakesRoom && state == StoreWrite.Full ? StoreWrite.Done : state;
             });
             await cluster.PassAsync(5_000);
             Assert.Null((await ReadAsync(cluster, 0)).Doubt);
@@ -190,6 +191,7 @@ public sealed class SurveyTests
         TestCluster.Run(Three, async cluster =>
         {
             await cluster.AskAsync(0, $"sadd cart {new string('x', 3000)} {new string('y', 3000)}"); // too long to be packed
+            await cluster.PassAsync(LogWorld.Settling);
             Assert.IsType<WriteOutcome.Done>(await cluster[0].DeleteAsync(Cart));
             Assert.Equal(3, await cluster.RecordsAsync(0));
             Assert.Equal(("", null), await ContentAsync(cluster, 1));
@@ -215,18 +217,15 @@ public sealed class SurveyTests
         });
 
     [Fact]
-    public void A_collection_of_which_only_stand_ins_have_a_write_is_in_doubt() => TestCluster.Run(Five, async cluster =>
+    public void A_collection_has_the_elements_that_only_stand_ins_have() => TestCluster.Run(Five, async cluster =>
         {
             var (owners, _) = await WriteToStandInsAsync(cluster, node => cluster.AskAsync(node, "sadd cart x"));
-            Assert.NotNull((await ReadAsync(cluster, owners[0])).Doubt);
-            cluster.Heal();
-            await cluster.PassAsync(60_000);
             Assert.Equal(("collection", null), await ContentAsync(cluster, owners[0]));
             Assert.Equal(("x", null), await ElementsAsync(cluster, owners[0], "cart"));
         });
 
     [Fact]
-    public void A_collection_is_in_doubt_if_one_owner_has_a_write_and_a_silent_member_may_have_stood_in() =>
+    public void A_collection_has_the_write_of_one_owner_whose_stand_in_is_silent() =>
         TestCluster.Run(Five, async cluster =>
         {
             var (owners, others) = MembersOf(cluster);
@@ -237,13 +236,11 @@ public sealed class SurveyTests
             Assert.Equal("1", await cluster.AskAsync(owners[2], "sadd cart y"));
             cluster.Crash(others[0]);
             cluster.Heal();
-            var read = await ReadAsync(cluster, owners[0]);
-            Assert.NotNull(read.Doubt);
-            Assert.Null(read.Hash);
+            Assert.Equal(("x,y", null), await ElementsAsync(cluster, owners[0], "cart"));
         });
 
     [Fact]
-    public void A_collection_is_in_doubt_while_a_write_that_needs_one_owner_is_with_no_other() =>
+    public void A_collection_has_a_write_that_needs_one_owner_and_is_with_no_other() =>
         TestCluster.Run(Three with { R = 1, W = 1 }, async cluster =>
         {
             var last = cluster.OwnersOf(Cart)[2];
@@ -254,7 +251,7 @@ public sealed class SurveyTests
             Assert.Equal("1", await cluster.AskAsync(last, "sadd cart y"));
             await Pump.SettleAsync();
             cluster.Heal();
-            Assert.NotNull((await ReadAsync(cluster, 0)).Doubt);
+            Assert.Equal(("x,y", null), await ElementsAsync(cluster, 0, "cart"));
         });
 
     [Fact]
@@ -301,7 +298,7 @@ public sealed class SurveyTests
         });
 
     private static Passage OnlySurveys(PeerRequest request) =>
-        request is PeerRequest.ScanSlots or PeerRequest.OfCut ? Passage.Deliver : Passage.Refuse;
+        request is PeerRequest.ScanSlots or PeerRequest.OfCut ? Passage.Deliver : Passage.Overload;
 
     private static StoreWrite RefuseHints(StoreBatch batch) =>
         batch.Changes.ToArray().Any(static change => change.Key.Area == StoreArea.Hints) ? StoreWrite.Overloaded : StoreWrite.Done;
@@ -309,16 +306,18 @@ public sealed class SurveyTests
     private static (int[] Owners, int[] Others) MembersOf(TestCluster cluster) =>
         (cluster.OwnersOf(Cart), [.. Enumerable.Range(0, cluster.Nodes.Count).Except(cluster.OwnersOf(Cart))]);
 
-    // Afterwards the leader can ask the stand-ins, and these can deliver nothing.
+    // Afterwards the first owner can ask the stand-ins, and these can deliver nothing.
     private static async Task<(int[] Owners, int[] Others)> WriteToStandInsAsync(TestCluster cluster, Func<int, Task> write)
     {
         var (owners, others) = MembersOf(cluster);
         cluster.Part(others);
         await write(others[0]);
+        await cluster.PassAsync(3000); // until an owner leads
         foreach (var other in others)
         {
             cluster.Link(owners[0], other).Rule = OnlySurveys;
             cluster.Link(owners[0], other).Believed = null;
+            cluster.Link(owners[0], other).HasRefused = false;
         }
 
         return (owners, others);

@@ -219,6 +219,22 @@ internal sealed class AgreementWorld
             );
     }
 
+    /// <summary>Opens the log of a cluster that has just been raised, as its first leader would.</summary>
+    public async Task OpenLogAsync()
+    {
+        var present = Nodes[0].Agreement.Edition!.Topology.Settings.Electorate!;
+        var outcome = await Nodes[0]
+            .Agreement.ChangeAtAnyLevelAsync(
+                "The log is open.",
+                edition =>
+                    edition.Topology.Settings.Electorate!.IsOpen
+                        ? TopologyVerdict.Settled.Instance
+                        : new TopologyVerdict.Next(edition.Topology.With(VoterChoice.Next(present, present.Voters.Members))),
+                CancellationToken.None
+            );
+        Assert.Null(outcome.Problem);
+    }
+
     /// <summary>What its disk has.</summary>
     public async Task<AcceptorState> OnDiskAsync(int node)
     {

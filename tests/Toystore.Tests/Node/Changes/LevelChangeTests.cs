@@ -220,6 +220,8 @@ public sealed class LevelChangeTests
                 Assert.StartsWith(PendingRaise.Opening(1), (await world.ChangeAsync(1, "A change.")).Problem, StringComparison.Ordinal);
 
                 Assert.True((await changes.ChangeAsync(ToNewest)).Done);
+                Assert.False((await changes.ChangeAsync(weight)).Done);
+                await world.OpenLogAsync();
                 Assert.True((await changes.ChangeAsync(weight)).Done);
             }
         );

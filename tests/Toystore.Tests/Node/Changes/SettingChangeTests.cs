@@ -58,6 +58,7 @@ public sealed class SettingChangeTests
             Assert.Contains("serves only at level 8", early.Summary, StringComparison.Ordinal);
 
             Assert.True((await changes.ChangeAsync(new([new("level") { Level = ClusterLevel.Newest }]))).Done);
+            await world.OpenLogAsync();
             AssertSettings(world, new(CommandOrder.Slot, WithoutMajority.Merge));
             Assert.True((await changes.ChangeAsync(Set("order", "all"))).Done);
             AssertSettings(world, Initial);
@@ -109,7 +110,7 @@ public sealed class SettingChangeTests
     private static ChangeOrder Set(string name, string? value) => new([new("set") { Setting = name, Value = value }]);
 
     private static void AssertSettings(AgreementWorld world, ClusterSettings expected) =>
-        Assert.All(world.Nodes, node => Assert.Equal(expected, node.Agreement.Edition!.Topology.Settings));
+        Assert.All(world.Nodes, node => Assert.Equal(expected, node.Agreement.Edition!.Topology.Settings with { Electorate = null }));
 
     private static void Run(Func<AgreementWorld, ClusterChanges, Task> scenario, int foundedAt = ClusterLevel.Newest) =>
         AgreementWorld.Run(3, async world =>

@@ -2,7 +2,6 @@ using System.Text;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Jobs;
-using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 
@@ -26,10 +25,6 @@ internal static class Asking
     /// <summary>Returns the records of elements in a batch.</summary>
     public static int Elements(this StoreBatch batch) =>
         batch.Changes.ToArray().Count(static change => ElementKeys.Has(change.Key.Key.Span) );
-
-    /// <summary>Returns the keys whose digests a message asks for.</summary>
-    public static IEnumerable<Key> Digests(this PeerRequest request) =>
-        ((request as PeerRequest.Many)?.Each ?? [request]).OfType<PeerRequest.ReadDigest>().Select(static read => read.Key);
 
     public static WordList WordsOf(string request) => Words.Of(request.Split(' ')).Kept();
 

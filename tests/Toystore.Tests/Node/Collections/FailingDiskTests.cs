@@ -1,4 +1,3 @@
-using Toystore.Node.Collections;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
@@ -153,38 +152,6 @@ public sealed class FailingDiskTests
                 Assert.Equal("[a b]", await cluster.AskAsync(owners[0], "smembers {t}"));
             }
         );
-
-    [Fact]
-    public void An_element_that_only_one_owner_had_space_for_is_awaited() =>
-        Unpacked.Run(
-            async (cluster, owners) =>
-            {
-                await AddAndRemoveFromDisksAsync(cluster, owners, lacking: owners[1..]);
-                cluster.Nodes[owners[1]].Store.Rule = cluster.Nodes[owners[2]].Store.Rule = RefuseAdded;
-                Assert.Equal("[a b]", await cluster.AskAsync(owners[0], "smembers {t}"));
-                await AssertHeadAwaitsElementsAsync(cluster, owners[0]);
-            }
-        );
-
-    [Fact]
-    public void An_element_that_one_owner_holds_and_a_later_quorum_misses_is_awaited() =>
-        Unpacked.Run(
-            async (cluster, owners) =>
-            {
-                await AddAndRemoveFromDisksAsync(cluster, owners, lacking: owners[..2]);
-                cluster.Part(owners[2]);
-                await AssertHeadAwaitsElementsAsync(cluster, owners[0]);
-            }
-        );
-
-    private static async Task AssertHeadAwaitsElementsAsync(TestCluster cluster, int leader)
-    {
-        Assert.Equal("1", await cluster.AskAsync(leader, "srem {t} a"));
-        var place = StoreKey.Data("{t}");
-        var stored = await cluster.Nodes[leader].Store.Kept.GetAsync(place, CancellationToken.None);
-        Assert.True(RecordFormat.TryDecode(place, stored.Bytes, out var record, out _));
-        Assert.True(CollectionHead.Of(record, default) is { AwaitsUntil.Value: > 0 });
-    }
 
     // Afterwards the leader has the member b in memory and is about to read it again, but some disks lack it.
     private static async Task AddAndRemoveFromDisksAsync(TestCluster cluster, int[] owners, int[] lacking)

@@ -36,7 +36,7 @@ public sealed class FallbackCountTests
     [InlineData(1, null)]
     [InlineData(0, 2)]
     [InlineData(1, 2)]
-    public void No_reply_counts_a_key_that_never_existed(int ownersOnSide, int? w) => TestCluster.Run(Five, async cluster =>
+    public void No_reply_counts_a_key_that_never_existed(int ownersOnSide, int? w) => Promptly.Run(Five, async cluster =>
         {
             var client = await PartAsync(cluster, ownersOnSide, w);
             foreach (var (index, request) in CountingRequests.Index())
@@ -52,7 +52,7 @@ public sealed class FallbackCountTests
     [InlineData(0, 2, "0")]
     [InlineData(1, 2, "1")]
     public void A_delete_counts_a_key_only_if_its_side_has_a_copy_and_removes_it_in_any_case(int ownersOnSide, int? w, string count) =>
-        TestCluster.Run(Five, async cluster =>
+        Promptly.Run(Five, async cluster =>
         {
             await cluster.AskAsync(0, "set {t} v");
             var client = await PartAsync(cluster, ownersOnSide, w);

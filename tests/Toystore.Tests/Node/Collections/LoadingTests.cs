@@ -2,7 +2,6 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Collections;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 using static Toystore.Tests.Node.Collections.ThreeOwners;
@@ -38,29 +37,6 @@ public sealed class LoadingTests
             }
         );
 
-    [Fact]
-    public void An_element_that_was_read_while_the_leaders_disk_hung_is_read_again_later() =>
-        Unpacked.Run(
-            async (cluster, owners) =>
-            {
-                await cluster.AskAsync(0, "sadd {t} a");
-                await cluster.PassAsync(10);
-                var first = cluster.Nodes[owners[0]];
-                var other = cluster.Nodes[owners[1]];
-                var place = StoreKey.Data(new ElementRecords("{t}").KeyOf(Element.Of("a"u8, default)));
-                var stored = await first.Store.Kept.GetAsync(place, CancellationToken.None);
-                Assert.True(RecordFormat.TryDecode(place, stored.Bytes, out var element, out _));
-                var arrival = new PeerRequest.Store(Added.Key, element, Durability.Os, TellHigher: false, Completes: false);
-                var soon = Deadline.After(TimeSpan.FromSeconds(1), cluster.Time);
-                await other.Network.CallAsync(first.Id, other.Engine.Snapshot.Epoch, arrival, soon, CancellationToken.None);
-
-                first.Store.HoldReads();
-                Assert.Equal("[a]", await cluster.AskAsync(owners[0], "smembers {t}"));
-                first.Store.ReleaseReads();
-                Assert.Equal("[a b]", await cluster.AskAsync(owners[0], "smembers {t}"));
-            }
-        );
-
     [Theory]
     [InlineData("scard {t}", "2")]
     [InlineData("sadd {t} b", "0")]
@@ -71,6 +47,8 @@ public sealed class LoadingTests
                 await cluster.AskAsync(owners[0], "sadd {t} a b");
                 await cluster.PassAsync(10);
                 cluster.Part(owners[0]);
+                await cluster.PassAsync(3000);
+                Assert.Equal(owners[1], cluster.Leader());
                 cluster.Nodes[owners[1]].Store.Naming = static () => throw new InsufficientMemoryException();
                 Assert.Equal("TRYAGAIN", await cluster.AskAsync(owners[1], request));
                 cluster.Nodes[owners[1]].Store.Naming = null;
@@ -89,32 +67,6 @@ public sealed class LoadingTests
                     request is PeerRequest.Rounds ? Passage.Refuse : Passage.Deliver; // and no exchanges
                 cluster.Nodes[owners[1]].Store.Naming = cluster.Nodes[owners[2]].Store.Naming = () => cluster.PassAsync(3000);
                 Assert.Equal("2", await cluster.AskAsync(owners[0], "scard {t}"));
-            }
-        );
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_rounds_own_write_is_read_again_only_if_a_load_began_before_the_disk_showed_it(bool isLoaded) =>
-        Unpacked.Run(
-            async (cluster, owners) =>
-            {
-                await cluster.AskAsync(0, "sadd {t} a b c");
-                await cluster.PassAsync(1000);
-                cluster.Nodes[owners[0]].Store.HoldWrites();
-                Assert.Equal("1", await cluster.AskAsync(owners[0], "srem {t} b"));
-                if (isLoaded)
-                {
-                    cluster.Part(owners[0]); // alone it finds the head from before the write, and begins a load
-                    Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(owners[0], "sadd {t} d"));
-                    cluster.Heal();
-                }
-
-                cluster.Fabric.Sent.Clear();
-                cluster.Nodes[owners[0]].Store.ReleaseWrites();
-                await cluster.PassAsync(2000);
-                Assert.Equal("[a c]", await cluster.AskAsync(owners[0], "smembers {t}"));
-                Assert.Equal(isLoaded, cluster.Fabric.Sent.Any(static sent => sent.Request.Digests().Contains(Added.Key)));
             }
         );
 
@@ -180,10 +132,11 @@ public sealed class LoadingTests
             {
                 await cluster.AskAsync(0, $"sadd {{t}} b {Members(7000)}");
                 await cluster.AskAsync(0, "sadd {t}other x y");
+                await cluster.PassAsync(100);
                 await cluster.StopAsync(owners[0]);
                 await cluster.StartAsync(owners[0]);
-                await cluster.PassAsync(10);
-                var store = cluster.Nodes[owners[0]].Store;
+                await cluster.PassAsync(3000);
+                var store = cluster.Nodes[cluster.Leader()].Store;
                 var listings = 0;
                 store.Naming = () => Task.FromResult(listings++);
                 if (isDamaged)

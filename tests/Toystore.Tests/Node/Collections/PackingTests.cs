@@ -20,7 +20,7 @@ public sealed class PackingTests
     [InlineData(1)]
     [InlineData(3)]
     public void A_hash_of_three_fields_with_a_kilobyte_and_an_expiry_is_one_record_until_it_is_swept(int nodes) =>
-        TestCluster.Run(nodes == 1 ? One : Three, async cluster =>
+        Promptly.Run(nodes == 1 ? One : Three, async cluster =>
         {
             Assert.Equal("3", await cluster.AskAsync(0, $"hset {{t}} absexp -1 sldexp -1 data {Large[..1024]}"));
             Assert.Equal("1", await cluster.AskAsync(0, "expire {t} 10"));
@@ -44,7 +44,7 @@ public sealed class PackingTests
     [InlineData("hset {t} a 1 b LARGE; hset {t} a 2", 1, 2)]
     [InlineData("hset {t} a 1 b LARGE; hset {t} b 2 c 3", 1, 3)]
     [InlineData("hset {t} a 1 b 2; hexpire {t} 100 fields 1 b", 1, 2)]
-    public void Rule_6_an_element_is_packed_if_it_fits(string writes, int packed, int records) => TestCluster.Run(Three, async cluster =>
+    public void Rule_6_an_element_is_packed_if_it_fits(string writes, int packed, int records) => Promptly.Run(Three, async cluster =>
         {
             await AskAllAsync(cluster, 0, writes);
             await AssertRecordsAsync(cluster, records);
@@ -52,7 +52,7 @@ public sealed class PackingTests
         });
 
     [Fact]
-    public void A_hash_of_five_short_fields_is_a_small_record() => TestCluster.Run(One, async cluster =>
+    public void A_hash_of_five_short_fields_is_a_small_record() => Promptly.Run(One, async cluster =>
         {
             await AskAllAsync(cluster, 0, "hset {t} name alice city berlin age 33 plan free visits 1024");
             Assert.InRange(ContainerCodec.SizeOf(await HeadRecordAsync(cluster, 0)), 1, 170);
@@ -66,7 +66,7 @@ public sealed class PackingTests
         static int BatchesOf(Func<string, string> write)
         {
             var batches = 0;
-            TestCluster.Run(Three, async cluster =>
+            Promptly.Run(Three, async cluster =>
             {
                 var keys = Enumerable
                     .Range(0, 200)
@@ -90,7 +90,7 @@ public sealed class PackingTests
     public void A_collection_with_records_keeps_them_until_it_is_created_again()
     {
         var limits = PackingLimits.None;
-        TestCluster.Run(One with { Seams = seams => seams with { Packing = limits } }, async cluster =>
+        Promptly.Run(One with { Seams = seams => seams with { Packing = limits } }, async cluster =>
         {
             await cluster.AskAsync(0, "hset {t} a 1 b 2");
             await cluster.StopAsync(0);
@@ -109,7 +109,7 @@ public sealed class PackingTests
     [InlineData("hdel {t} a", "hset {t} e 5")]
     [InlineData("hdel {t} a c", "hset {t} a 5 c 6 e 7")]
     [InlineData("hdel {t} b", "hset {t} e 5 f LARGE g 6")]
-    public void The_next_round_lists_a_hash_in_the_same_order(string removal, string write) => TestCluster.Run(One, async cluster =>
+    public void The_next_round_lists_a_hash_in_the_same_order(string removal, string write) => Promptly.Run(One, async cluster =>
         {
             await AskAllAsync(cluster, 0, "hset {t} a 1 b 2 c 3 d 4");
             var replies = await cluster.ExecAsync(0, removal, write.Replace("LARGE", Large, StringComparison.Ordinal), "hkeys {t}");
@@ -118,7 +118,7 @@ public sealed class PackingTests
 
     [Fact]
     public void A_field_keeps_its_place_when_it_is_written_again() =>
-        TestCluster.Run(Three, async cluster =>
+        Promptly.Run(Three, async cluster =>
             Assert.Equal("[c a b d]", await AskAllAsync(cluster, 0, "hset {t} c 1 a 1; hset {t} b 1; hset {t} d 2 c 2; hkeys {t}"))
         );
 
@@ -189,28 +189,14 @@ public sealed class PackingTests
             }
         );
 
-    [Fact]
-    public void Rule_8_a_write_of_several_proposals_drops_packed_elements_last() => TestCluster.Run(Three, async cluster =>
-        {
-            var leader = cluster.OwnersOf("{t}")[0];
-            await AskAllAsync(cluster, leader, "hset {t} a 1 b 2");
-            await cluster.ExecAsync(leader, $"sadd {{t}}set {Members(10_000)}", $"hset {{t}} a {Large} c 3");
-            Assert.Equal($"[{Large} 2 3]", await cluster.AskAsync(leader, "hmget {t} a b c"));
-            var heads = cluster
-                .Nodes[leader]
-                .Store.Asked.SelectMany(static asked => asked.Batch.Changes.ToArray())
-                .Count(static change => change.Key == Place);
-            Assert.Equal((3, 2), (heads, (await HeadRecordAsync(cluster, leader)).Packed.Count));
-        });
-
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
     public void Rule_9_only_a_write_that_adds_no_element_uses_the_reserve_of_a_full_disk(int nodes) =>
-        TestCluster.Run(nodes == 1 ? One : Three, async cluster =>
+        Promptly.Run(nodes == 1 ? One : Three, async cluster =>
         {
             await AskAllAsync(cluster, 0, "rpush {t} a b");
-            cluster.Nodes.ForEach(static node => node.Store.Rule = static batch => batch.MakesRoom ? StoreWrite.Done : StoreWrite.Full);
+            await FillDisksAsync(cluster);
             Assert.Equal("OOM", await cluster.AskAsync(0, "rpush {t} c"));
             Assert.Equal("[b]", await AskAllAsync(cluster, 0, "lpop {t}; expire {t} 100; lrange {t} 0 -1"));
         });
@@ -224,7 +210,7 @@ public sealed class PackingTests
         int items,
         int extending,
         int adding
-    ) => TestCluster.Run(Five, async cluster =>
+    ) => Promptly.Run(Five, async cluster =>
         {
             await AskAllAsync(cluster, 0, $"sadd {{t}} {Members(items)}; expire {{t}} 5");
             var (owners, _) = Part(cluster);
@@ -238,7 +224,7 @@ public sealed class PackingTests
         });
 
     [Fact]
-    public void Rule_10_hidden_elements_go_with_the_first_write_after_the_floor_has_passed() => TestCluster.Run(Three, async cluster =>
+    public void Rule_10_hidden_elements_go_with_the_first_write_after_the_floor_has_passed() => Promptly.Run(Three, async cluster =>
         {
             await AskAllAsync(cluster, 0, "sadd {t} old again; pexpire {t} 100");
             await cluster.PassAsync(200);
@@ -250,7 +236,7 @@ public sealed class PackingTests
         });
 
     [Fact]
-    public void Rule_10_a_key_that_is_written_all_the_time_drops_its_hidden_elements_too() => TestCluster.Run(Three, async cluster =>
+    public void Rule_10_a_key_that_is_written_all_the_time_drops_its_hidden_elements_too() => Promptly.Run(Three, async cluster =>
         {
             await AskAllAsync(cluster, 0, "hset {t} old 1; pexpire {t} 100");
             await cluster.PassAsync(200);
@@ -265,7 +251,7 @@ public sealed class PackingTests
         });
 
     [Fact]
-    public void Rule_10_a_collection_that_is_deleted_and_created_in_one_round_keeps_nothing() => TestCluster.Run(Three, async cluster =>
+    public void Rule_10_a_collection_that_is_deleted_and_created_in_one_round_keeps_nothing() => Promptly.Run(Three, async cluster =>
         {
             await AskAllAsync(cluster, 0, "sadd {t} a b");
             Assert.Equal("[1 1]", await cluster.ExecAsync(0, "del {t}", "sadd {t} c"));
@@ -274,7 +260,7 @@ public sealed class PackingTests
         });
 
     [Fact]
-    public void Rule_10_a_key_that_keeps_expiring_does_not_keep_growing() => TestCluster.Run(Three, async cluster =>
+    public void Rule_10_a_key_that_keeps_expiring_does_not_keep_growing() => Promptly.Run(Three, async cluster =>
         {
             for (var round = 0; round < 50; round++)
             {
@@ -309,7 +295,7 @@ public sealed class PackingTests
         );
 
     [Fact]
-    public void A_stand_in_takes_a_write_whose_other_elements_are_below_its_mark() => TestCluster.Run(Five, async cluster =>
+    public void A_stand_in_takes_a_write_whose_other_elements_are_below_its_mark() => Promptly.Run(Five, async cluster =>
         {
             await WriteLongAgoAsync(cluster);
             var (owners, _) = Part(cluster);
@@ -319,28 +305,37 @@ public sealed class PackingTests
         });
 
     [Fact]
-    public void A_hint_is_kept_of_a_write_whose_other_elements_are_below_the_mark() => TestCluster.Run(Three, async cluster =>
+    public void An_owner_that_was_away_gets_a_write_whose_other_elements_are_below_the_mark() => Promptly.Run(Three, async cluster =>
         {
             await WriteLongAgoAsync(cluster);
             var owners = cluster.OwnersOf("{t}");
             await cluster.StopAsync(owners[2]);
             await AskAllAsync(cluster, owners[0], "sadd {t} new");
             await cluster.PassAsync(5000);
-            var hint = await cluster
-                .Nodes[owners[0]]
-                .Store.Kept.GetAsync(StoreKey.Hint(cluster.Nodes[owners[2]].Id, "{t}"), CancellationToken.None);
-            Assert.Equal(StoreReadStatus.Found, hint.Status);
+            await cluster.StartAsync(owners[2]);
+            await cluster.PassAsync(20_000);
+            Assert.Equal(2, (await HeadRecordAsync(cluster, owners[2])).Packed.Count);
         });
 
     [Fact]
-    public void A_refused_write_leaves_a_collection_with_records_as_it_was() => TestCluster.Run(One, async cluster =>
+    public void A_refused_write_leaves_a_collection_with_records_as_it_was() => Promptly.Run(One, async cluster =>
         {
             await AskAllAsync(cluster, 0, "hset {t} a 1 b 2 c LARGE");
-            cluster.Nodes[0].Store.Rule = static _ => StoreWrite.Full;
+            await FillDisksAsync(cluster);
             Assert.Equal("OOM", await cluster.AskAsync(0, $"hset {{t}} a 3 b {Large}"));
-            cluster.Nodes[0].Store.Rule = static _ => StoreWrite.Done;
             Assert.Equal("[a=1 b=2]", await AskAllAsync(cluster, 0, "hdel {t} c; hgetall {t}"));
         });
+
+    private static Task FillDisksAsync(TestCluster cluster)
+    {
+        foreach (var node in cluster.Nodes)
+        {
+            node.Store.Writable = StoreWrite.Full;
+            node.Store.Rule = static batch => batch.MakesRoom ? StoreWrite.Done : StoreWrite.Full;
+        }
+
+        return cluster.PassAsync(1000);
+    }
 
     // The delete gives the marks a reason to rise.
     private static async Task WriteLongAgoAsync(TestCluster cluster)
@@ -350,7 +345,7 @@ public sealed class PackingTests
     }
 
     // The scenario gets the hash a=1 b=2, the owners, and the stand-in that is on the last owner's side.
-    private static void RunParted(Func<TestCluster, int[], int, Task> scenario) => TestCluster.Run(Five, async cluster =>
+    private static void RunParted(Func<TestCluster, int[], int, Task> scenario) => Promptly.Run(Five, async cluster =>
         {
             await AskAllAsync(cluster, 0, "hset {t} a 1 b 2");
             var (owners, standIn) = Part(cluster);

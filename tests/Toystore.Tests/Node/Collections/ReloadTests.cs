@@ -91,6 +91,7 @@ public sealed class ReloadTests
                     Assert.Equal($"{Items}", await cluster.AskAsync(0, $"rpush list{list} {items}"));
                 }
 
+                await cluster.PassAsync(LogWorld.Settling);
                 cluster.Nodes[0].Store.Paging = () => cluster.PassAsync(100);
                 await scenario(cluster);
             }

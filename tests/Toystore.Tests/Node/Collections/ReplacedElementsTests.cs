@@ -1,3 +1,4 @@
+using Toystore.Core.Placement;
 using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Worlds;
 using static Toystore.Tests.Node.Collections.ThreeOwners;
@@ -14,7 +15,7 @@ public sealed class ReplacedElementsTests
             {
                 await cluster.AskAsync(owners[0], $"sadd {{t}} b {Members(40)}");
                 await cluster.PassAsync(100);
-                Assert.Equal("OK", await cluster.CallAsync(owners[0], "set {t} v"));
+                await ReplaceAsync(cluster, owners[0]);
                 await cluster.PassAsync(3000);
                 var before = (await RecordAsync(cluster, owners[0])).ToArray();
                 Assert.NotEmpty(before);
@@ -33,15 +34,21 @@ public sealed class ReplacedElementsTests
                 await cluster.AskAsync(owners[0], $"sadd {{t}} {Members(40)}");
                 await cluster.PassAsync(100);
                 cluster.Part(owners[2]);
-                Assert.Equal("OK", await cluster.CallAsync(owners[0], "set {t} v"));
+                await ReplaceAsync(cluster, owners[0]);
                 var reads = 0;
                 cluster.Link(owners[0], owners[1]).Rule = request =>
                 {
-                    reads += request is PeerRequest.ReadContainer || request.Digests().Any() ? 1 : 0;
+                    reads += request is PeerRequest.ReadContainer or PeerRequest.ReadDigest ? 1 : 0;
                     return Passage.Refuse;
                 };
                 await cluster.PassAsync(300_000);
                 Assert.InRange(reads, 3, 40); // the tidier looks 150 times
             }
+        );
+
+    // With a W of its own, the write goes to the copies.
+    private static async Task ReplaceAsync(TestCluster cluster, int node) =>
+        Assert.IsType<WriteOutcome.Done>(
+            await cluster[node].PutAsync("{t}", TestCluster.Value("v"), new WriteOptions { W = 1, Policy = ConflictPolicy.LastWriteWins })
         );
 }

@@ -11,9 +11,9 @@ internal static class ThreeOwners
     /// <summary>The place of the member <c>b</c> of the set <c>{t}</c>.</summary>
     public static readonly StoreKey Added = StoreKey.Data(new ElementRecords("{t}").KeyOf(Element.Of("b"u8, default)));
 
-    /// <summary>Runs a scenario, which is given the owners of that slot in their order.</summary>
+    /// <summary>Runs a scenario, which is given the owners of that slot. The first of them leads.</summary>
     public static void Run(Func<TestCluster, int[], Task> scenario) =>
-        TestCluster.Run(cluster => scenario(cluster, cluster.OwnersOf("{t}")));
+        Promptly.Run(new ClusterShape(), cluster => scenario(cluster, [0, 1, 2]));
 
     /// <summary>Returns the numbers below <paramref name="count"/>, as words of a request.</summary>
     public static string Members(int count) => string.Join(' ', Enumerable.Range(0, count));

@@ -52,7 +52,7 @@ public sealed class UnchangedKeyTests
     [InlineData(3)]
     [InlineData(300)]
     public void A_member_that_is_added_again_to_a_watched_set_outlasts_a_removal_that_only_one_owner_knows(int members) =>
-        TestCluster.Run(Five, async cluster =>
+        Promptly.Run(Five, async cluster =>
         {
             var owners = cluster.OwnersOf("{t}");
             await cluster.AskAsync(owners[0], $"sadd {{t}} {Members(members)}");
@@ -90,7 +90,7 @@ public sealed class UnchangedKeyTests
     {
         foreach (var isWatched in (bool[])[false, true])
         {
-            TestCluster.Run(Five, async cluster =>
+            Promptly.Run(Five, async cluster =>
             {
                 var owners = cluster.OwnersOf("{t}");
                 foreach (var request in setUp.Split("; "))
@@ -116,7 +116,7 @@ public sealed class UnchangedKeyTests
     [InlineData(false)]
     [InlineData(true)]
     public void A_write_that_changes_nothing_outlasts_a_DEL_that_only_stand_ins_hold(bool areReachable) =>
-        TestCluster.Run(Five, async cluster =>
+        Promptly.Run(Five, async cluster =>
         {
             var owners = cluster.OwnersOf("{t}");
             int[] standIns = [.. Enumerable.Range(0, 5).Except(owners)];

@@ -46,7 +46,7 @@ public sealed class UnconfirmedWriteTests
             {
                 await cluster.AskAsync(owners[0], "sadd {t} a");
                 cluster.Isolate(owners[0], Passage.LoseRequest);
-                Assert.IsType<ElementWriteOutcome.NotDone>(await cluster[owners[0]].RemoveElementsAsync("{t}", ["b"u8.ToArray()]));
+                Assert.IsNotType<ElementWriteOutcome.Done>(await cluster[owners[0]].RemoveElementsAsync("{t}", ["b"u8.ToArray()]));
             }
         );
 

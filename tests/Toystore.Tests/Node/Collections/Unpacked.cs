@@ -8,7 +8,7 @@ internal static class Unpacked
 {
     /// <summary>Runs a scenario with <see cref="ThreeOwners"/>.</summary>
     public static void Run(Func<TestCluster, int[], Task> scenario) =>
-        Run(new ClusterShape(), cluster => scenario(cluster, cluster.OwnersOf("{t}")));
+        Run(new ClusterShape(), cluster => scenario(cluster, [0, 1, 2]));
 
     /// <summary>Runs a scenario in a cluster of any shape.</summary>
     public static void Run(ClusterShape shape, Func<TestCluster, Task> scenario) => Run(shape, PackingLimits.None, scenario);
@@ -23,5 +23,5 @@ internal static class Unpacked
 
     /// <summary>Runs a scenario with given limits.</summary>
     public static void Run(ClusterShape shape, PackingLimits limits, Func<TestCluster, Task> scenario) =>
-        TestCluster.Run(shape with { Seams = seams => shape.Seams(seams) with { Packing = limits } }, scenario);
+        Promptly.Run(shape with { Seams = seams => shape.Seams(seams) with { Packing = limits } }, scenario);
 }

@@ -10,6 +10,7 @@ public sealed class DiskLifeTests
     public void Concurrent_unsynced_writes_store_the_unsynced_flag_only_once() =>
         TestCluster.Run(new ClusterShape(Members: 1), async cluster =>
         {
+            await cluster.PassAsync(LogWorld.Settling);
             var store = cluster.Nodes[0].Store;
             var before = Synced(store);
             store.HoldWrites();
@@ -24,5 +25,6 @@ public sealed class DiskLifeTests
             Assert.Equal(1, Synced(store) - before);
         });
 
-    private static int Synced(FaultyStore store) => store.Asked.Count(asked => asked.Durability == Durability.Fsync);
+    private static int Synced(FaultyStore store) =>
+        store.Asked.Count(static asked => asked is { Durability: Durability.Fsync, Batch.Changes: [{ Key.Area: StoreArea.System }, ..] });
 }

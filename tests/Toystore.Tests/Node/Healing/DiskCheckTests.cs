@@ -280,8 +280,10 @@ public sealed class DiskCheckTests
                 .First(static key => Slot.Of(key).Index % 2 == 1);
             await cluster.PutAsync(Intact, key, "v", w: 3);
             var written = cluster.Nodes[Intact].Engine.Clock.GetUtcNow();
-            while (cluster.Nodes[Damaged].Engine.Floors[Slot.Of(key)] <= HybridTime.At(UnixTime.From(written.AddSeconds(1))))
+            var beyond = HybridTime.At(UnixTime.From(written.AddSeconds(1)));
+            for (var looks = 0; cluster.Nodes[Damaged].Engine.Floors[Slot.Of(key)] <= beyond; looks++)
             {
+                Assert.InRange(looks, 0, 100);
                 await cluster.PassAsync(10_000);
             }
 

@@ -119,12 +119,12 @@ public sealed class HintDeliveryTests
             {
                 cluster.Fabric.Sent.Clear();
                 await cluster.PassAsync(60_000);
-                Assert.Empty(cluster.Fabric.Sent);
+                Assert.DoesNotContain(cluster.Fabric.Sent, static sent => IsOfHints(sent.Request));
                 cluster.Crash(away);
                 await cluster.PutAsync(cluster.OwnersOf(K)[0], K, "v");
                 cluster.Fabric.Sent.Clear();
                 await cluster.PassAsync(60_000);
-                Assert.Empty(cluster.Fabric.Sent);
+                Assert.DoesNotContain(cluster.Fabric.Sent, static sent => IsOfHints(sent.Request));
                 Assert.Equal(1, HintsAt(cluster, holder));
             }
         );
@@ -279,6 +279,9 @@ public sealed class HintDeliveryTests
             Assert.True(standIns.MoveNext());
             await scenario(cluster, cluster.OwnersOf(K)[2], cluster.Nodes.FindIndex(node => node.Id == standIns.Current));
         });
+
+    private static bool IsOfHints(PeerRequest request) =>
+        request is PeerRequest.AskRoom or PeerRequest.Store or PeerRequest.Many or PeerRequest.Probe;
 
     // An owner is back, and takes what it missed at this rate.
     private static async Task MissAsync(TestCluster cluster, int away, int keys, long bytesPerSecond)

@@ -154,6 +154,7 @@ public sealed class ScrubberTests
         TestCluster.Run(new ClusterShape { Set = static options => options.ScrubBytesPerSecond = 0 }, async cluster =>
         {
             await cluster.PutAsync(0, K, "value", w: 3);
+            await cluster.PassAsync(LogWorld.Settling);
             await cluster.Nodes[1].Store.CorruptAsync(K);
             await cluster.PassAsync(5 * Minute);
             Assert.False(await IsWholeAsync(cluster.Nodes[1]));

@@ -41,8 +41,9 @@ public sealed class CopyReaderTests
         TestCluster.Run(async cluster =>
         {
             var context = await cluster.PutAsync(0, "k", "old");
-            await cluster.PassAsync(100);
-            cluster.Link(0, 2).Rule = request => request is PeerRequest.Store ? Passage.Refuse : Passage.Deliver;
+            await cluster.PassAsync(LogWorld.Settling);
+            cluster.Link(0, 2).Rule = static request =>
+                request is PeerRequest.Store or PeerRequest.ToOwner ? Passage.Refuse : Passage.Deliver;
             cluster.Link(1, 2).Rule = cluster.Link(0, 2).Rule;
             await cluster.PutAsync(0, "k", "newer", context);
             for (var i = 0; i < 2; i++)

@@ -193,13 +193,14 @@ public sealed class PublisherTests
         RunWithListeners(
             async (cluster, _) =>
             {
-                var owners = cluster.OwnersOf("k");
-                cluster.Link(owners[0], owners[2]).Rule = static _ => Passage.LoseRequest;
+                await cluster.PassAsync(3000);
+                var silent = cluster.Link(cluster.Leader(), cluster.OwnersOf("k")[1..].Max());
+                silent.Rule = static _ => Passage.LoseRequest;
                 var began = cluster.Time.GetTimestamp();
                 Assert.Equal("2", await EvalAsync(cluster, "return redis.call('publish', 'news', 'x')"));
                 Assert.InRange(cluster.Time.GetElapsedTime(began).TotalSeconds, 0, 1);
 
-                cluster.Link(owners[0], owners[2]).IsSilent = true;
+                silent.IsSilent = true;
                 began = cluster.Time.GetTimestamp();
                 Assert.Equal("2", await EvalAsync(cluster, "return redis.call('publish', 'news', 'x')"));
                 Assert.InRange(cluster.Time.GetElapsedTime(began).TotalSeconds, 0, 0.2);

@@ -9,13 +9,13 @@ namespace Toystore.Tests.Node.Regions;
 /// <summary>Global keys while a quorum of their voters can be reached (docs/protocols/regions.md, rule 1).</summary>
 public sealed class GlobalKeyTests
 {
-    // The round trips of GET, SET, INCR, and of SMOVE between large sets at the hub. They are the most that any node of a region needs.
+    // The round trips of GET, SET, INCR, and of SMOVE between large sets. They are the most that any node of a region needs.
     [Theory]
     [InlineData(OneVotes, 80, "0 0 0 0", "1 1 1 1")]
-    [InlineData(TwoVote, 80, "1 2 3 3", "1 2 4 4")]
-    [InlineData(ThreeVote, 80, "1 2 2 3", "1 2 3 4")]
-    [InlineData(TwoVote, 150, "1 2 3 3", "1 2 4 4")]
-    [InlineData(ThreeVote, 150, "1 2 2 3", "1 2 3 4")]
+    [InlineData(TwoVote, 80, "1 1 1 1", "2 2 2 2")]
+    [InlineData(ThreeVote, 80, "1 1 1 1", "2 2 2 2")]
+    [InlineData(TwoVote, 150, "1 1 1 1", "2 2 2 2")]
+    [InlineData(ThreeVote, 150, "1 1 1 1", "2 2 2 2")]
     public void Requests_cross_between_regions_only_as_often_as_the_protocol_needs(
         string voting,
         int roundTripMs,

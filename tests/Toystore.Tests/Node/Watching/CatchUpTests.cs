@@ -6,7 +6,7 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Watching;
 
-/// <summary>The feed of node 0 catches up with writes at other nodes.</summary>
+/// <summary>The feed of node 4, which does not lead, catches up with writes at other nodes.</summary>
 public sealed class CatchUpTests
 {
     [Theory]
@@ -17,7 +17,7 @@ public sealed class CatchUpTests
             async (cluster, feed, reported) =>
             {
                 var tag = cluster.KeyOf(1, 2, 3);
-                Array.ForEach([1, 2, 3], owner => cluster.Link(0, owner).Delay = static () => TimeSpan.FromMilliseconds(5));
+                Array.ForEach([1, 2, 3], owner => cluster.Link(4, owner).Delay = static () => TimeSpan.FromMilliseconds(5));
                 await cluster.PutAsync(1, tag, "ends the waiting polls");
                 await cluster.AskAsync(1, "mset" + string.Concat(Enumerable.Range(0, count).Select(index => $" {{{tag}}}{index} v")));
                 Assert.True(reported.Count <= count);
@@ -33,10 +33,13 @@ public sealed class CatchUpTests
             {
                 var key = cluster.KeyOf(1, 2, 3);
                 int[] late = [2, 3];
+                Array.ForEach([0, 1], other =>
+                    cluster.Link(4, other).Rule = static request => request is PeerRequest.RunBatch ? Passage.LoseRequest : Passage.Deliver
+                );
                 foreach (var owner in late)
                 {
-                    cluster.Link(0, owner).Rule = static request => request is PeerRequest.Watch ? Passage.Deliver : Passage.LoseRequest;
-                    cluster.Link(0, owner).Hold();
+                    cluster.Link(4, owner).Rule = static request => request is PeerRequest.Watch ? Passage.Deliver : Passage.LoseRequest;
+                    cluster.Link(4, owner).Hold();
                 }
 
                 await cluster.PutAsync(1, $"{{{key}}}first", "ends the waiting polls");
@@ -45,7 +48,7 @@ public sealed class CatchUpTests
                 await cluster.PassAsync(600);
                 Assert.True(feed.Keys.HasUnreported(key));
 
-                Array.ForEach(late, owner => cluster.Link(0, owner).Release());
+                Array.ForEach(late, owner => cluster.Link(4, owner).Release());
                 await cluster.PassAsync(10);
                 Assert.Equal(2, reported.Count);
                 Assert.False(feed.Keys.HasUnreported(key));
@@ -58,7 +61,7 @@ public sealed class CatchUpTests
             async (cluster, feed, _) =>
             {
                 var messages = 0;
-                cluster.Link(0, 1).Rule = request =>
+                cluster.Link(4, 1).Rule = request =>
                 {
                     messages += request is PeerRequest.Watch ? 1 : 0;
                     return Passage.Deliver;
@@ -73,13 +76,13 @@ public sealed class CatchUpTests
         Run(
             async (cluster, feed, _) =>
             {
-                cluster.Link(0, 1).Hold();
+                cluster.Link(4, 1).Hold();
                 Assert.Equal(CatchUp.Lagging, await feed.CatchUpAsync());
                 var next = feed.CatchUpAsync();
                 await cluster.PassAsync(1);
                 Assert.True(next.IsCompleted);
                 Assert.Equal(CatchUp.Lagging, await next);
-                cluster.Link(0, 1).Release();
+                cluster.Link(4, 1).Release();
                 await cluster.PassAsync(10);
                 Assert.Equal(CatchUp.Complete, await feed.CatchUpAsync());
             }
@@ -96,9 +99,9 @@ public sealed class CatchUpTests
             }
         );
 
-    private static void Run(Func<TestCluster, Feed, List<Key>, Task> scenario) => TestCluster.Run(LogWorld.Five, async cluster =>
+    private static void Run(Func<TestCluster, Feed, List<Key>, Task> scenario) => LogWorld.Run(LogWorld.Five, async cluster =>
         {
-            var feed = cluster.Nodes[0].Engine.Feed;
+            var feed = cluster.Nodes[4].Engine.Feed;
             var listener = new Listener();
             await feed.AddAsync(listener);
             await cluster.PassAsync(10);

@@ -75,13 +75,16 @@ public sealed class WatchTests
         Run(async cluster =>
         {
             var key = cluster.KeyOf(1, 2, 3);
-            Array.ForEach([1, 2, 3], other =>
-                cluster.Link(0, other).Rule = request =>
-                    request is PeerRequest.ReadDigest or PeerRequest.ReadContainer || (request is PeerRequest.Watch && other != 1)
+            var first = await TestWatcher.StartAsync(cluster, 4);
+            Array.ForEach([0, 1, 2, 3], other =>
+                cluster.Link(4, other).Rule = request =>
+                    request is PeerRequest.ReadDigest or PeerRequest.ReadContainer or PeerRequest.RunBatch
+                    || (request is PeerRequest.Watch && other > 1)
                         ? Passage.Refuse
                         : Passage.Deliver
             );
-            var first = await TestWatcher.StartAsync(cluster, 0);
+            await cluster.PutAsync(2, cluster.KeyOf(2, 3, 4), "ends the waiting polls");
+            await first.TakeAsync(1000);
             await cluster.PutAsync(2, key, "v");
             Assert.Empty(await first.TakeAsync(10 * 60_000));
             first.Dispose();
@@ -195,7 +198,7 @@ public sealed class WatchTests
         Run(async cluster =>
         {
             var keys = Enumerable.Range(0, 8200).Select(static number => $"{number}".PadRight(Key.BytesMax, '.')).ToList();
-            using var watcher = await TestWatcher.StartAsync(cluster, 0);
+            using var watcher = await TestWatcher.StartAsync(cluster, 4);
             var reads = new TaskCompletionSource();
             watcher.Reading = reads.Task;
             foreach (var some in keys.Chunk(100))
@@ -207,7 +210,7 @@ public sealed class WatchTests
             cluster.Fabric.Sent.Clear();
             reads.SetResult();
             Assert.Equal(keys.Count, (await watcher.TakeAsync(5000)).Distinct().Count());
-            Assert.Contains(cluster.Fabric.Sent, static sent => sent.Request is PeerRequest.ReadDigest or PeerRequest.ReadContainer);
+            Assert.Contains(cluster.Fabric.Sent, static sent => sent.Request is PeerRequest.ReadDigest or PeerRequest.RunBatch);
         });
 
     [Theory]
