@@ -140,7 +140,8 @@ internal sealed class ToystoreDistributedCache(IToystore store, IOptions<Toystor
         if (entry.Renews(value.ExpiresAt, now) is { } end)
         {
             // The renewal is atomic, so it needs a majority. A plain write would not, but could bring back a session after its logout.
-            var renewal = await store.UpdateAsync(place, new Update.Expire(end) { Rule = ExpireRule.IfLater }, _write, cancellationToken);
+            var later = new Update.Expire(end) { Rule = ExpireRule.IfLater, OmitsValue = true };
+            var renewal = await store.UpdateAsync(place, later, _write, cancellationToken);
             if (mustRenew)
             {
                 Demand(renewal);

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Toystore.Calls;
 
 namespace Toystore.Client;
 
@@ -44,6 +45,12 @@ internal sealed class Attempt(PendingCall call, NodeLink link, TimeSpan beganAt)
     /// <summary>The time at which the attempt was sent or, until then, began.</summary>
     public TimeSpan Since { get; private set; } = beganAt;
 
+    /// <summary>The numbered write whose try this is; null for any other call.</summary>
+    public NumberedWrite? Write { get; init; }
+
+    /// <inheritdoc cref="CallTry.IsRepeat"/>
+    public bool IsRepeat { get; init; }
+
     /// <summary>The connections that carry the attempt.</summary>
     public IAttemptCarrier? Carrier { get; set; }
 
@@ -65,6 +72,9 @@ internal sealed class Attempt(PendingCall call, NodeLink link, TimeSpan beganAt)
 
     /// <summary>The result; null while the attempt is under way.</summary>
     public Sent? Result => Volatile.Read(ref _result);
+
+    /// <summary>Returns the number with which the call is sent; null if it has none.</summary>
+    public CallTry? TakeNumber() => Write?.TryOf(IsRepeat);
 
     /// <summary>Asks to send the call. Returns false if it was sent before, or withdrawn.</summary>
     public bool TryMarkSent(TimeSpan now)

@@ -1,5 +1,6 @@
 using Toystore.Calls;
 using Toystore.Core;
+using Toystore.Core.Placement;
 
 namespace Toystore.Client;
 
@@ -12,7 +13,7 @@ internal enum CallKind
     /// <summary>An operator's order, which does no harm if it is repeated after its connection has broken.</summary>
     Order,
 
-    /// <summary>Is sent again only if its node has said that it did nothing.</summary>
+    /// <summary>Is sent again only if its node has said that it did nothing, or if it <see cref="Call.IsNumbered"/>.</summary>
     Write,
 }
 
@@ -45,8 +46,21 @@ internal readonly record struct Call(CallKind Kind, TimeSpan Limit)
     /// </summary>
     public bool MayShare => Shared is not null && (!MayBlock || Shared.OnlyWaits);
 
-    /// <summary>True for a write that its caller can repeat. Its outcome is unknown as soon as its node is found silent.</summary>
-    public bool IsRepeatable { get; init; }
+    /// <summary>True for a wait that takes nothing. It ends as soon as its node is found silent, and its caller repeats it.</summary>
+    public bool OnlyWaits => MayBlock && Shared is { OnlyWaits: true };
+
+    /// <summary>
+    /// True for a write that gets a number, and so may be sent again. One that names its own quorum, or leaves siblings, never goes through
+    /// the log. One that blocks runs many times there.
+    /// </summary>
+    public bool IsNumbered =>
+        Kind == CallKind.Write
+        && !MayBlock
+        && (
+            Shared is SharedCall.Write { Options: var options }
+                ? options is { DependsOnValue: true } or { W: null, Context: null, Policy: not ConflictPolicy.Siblings }
+                : Shared is not null
+        );
 
     /// <summary>True if cancelling ends the call only until it is sent, because its reply may hold what it has removed.</summary>
     public bool MustBeAwaited { get; init; }

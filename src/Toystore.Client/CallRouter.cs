@@ -41,6 +41,7 @@ internal sealed class CallRouter : INodeEvents, IDisposable
     {
         Context = context;
         Budget = new RetryBudget(context);
+        Lanes = new Lanes(context);
         Nodes = new KnownNodes(context.Options.Nodes, address => new NodeLink(address, context, this));
     }
 
@@ -52,6 +53,9 @@ internal sealed class CallRouter : INodeEvents, IDisposable
 
     /// <summary>The budget for second tries.</summary>
     public RetryBudget Budget { get; }
+
+    /// <summary>The source of the numbers of writes.</summary>
+    public Lanes Lanes { get; }
 
     /// <summary>The nodes to choose from.</summary>
     public KnownNodes Nodes { get; }

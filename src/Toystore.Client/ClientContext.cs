@@ -77,6 +77,9 @@ internal sealed class ClientContext : IDisposable
     /// <summary>Returns a random number that is not negative.</summary>
     public int DrawRank() => Seams.Random?.Next() ?? RandomNumberGenerator.GetInt32(int.MaxValue);
 
+    /// <summary>Returns the id of a new lane, which no other client has or can guess.</summary>
+    public ulong DrawLane() => (ulong)(Seams.Random?.NextInt64() ?? BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))));
+
     /// <summary>Starts work that serves all callers, so it gets neither the trace nor the synchronization context of this one.</summary>
     public void RunInBackground(Func<Task> work)
     {

@@ -11,7 +11,7 @@ internal static class ClientMetrics
     /// <summary>The reason of a retry whose node has refused only that call.</summary>
     public const string Refused = "refused";
 
-    /// <summary>The reason of a retry beside a read that is slow.</summary>
+    /// <summary>The reason of a retry beside a call that is slow.</summary>
     public const string Slow = "slow";
 
     /// <summary>The meter.</summary>

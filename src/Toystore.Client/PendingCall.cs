@@ -8,10 +8,10 @@ namespace Toystore.Client;
 /// woken, it takes the results that have come, checks its time, and begins the next attempt if one is due.
 /// </summary>
 /// <remarks>
-/// A write has one attempt at a time, and gets another only if that has changed nothing. A read may have several, and the first answer
-/// counts. Only <see cref="Wake"/> may be called from other threads.
+/// A read may have several attempts at a time, and the first answer counts. So may a numbered write. Any other write has one, and gets
+/// another only if that has changed nothing. Only <see cref="Wake"/> may be called from other threads.
 /// </remarks>
-internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
+internal sealed partial class PendingCall(CallRouter router, Call call) : IDisposable
 {
     private static readonly TimeSpan Never = TimeSpan.MaxValue;
 
@@ -37,7 +37,12 @@ internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
 
     // A write that timed out only because it was sent late would be unknown for no fault of the cluster.
     private TimeSpan Deadline =>
-        (_call.Kind == CallKind.Write && _attempts is [{ IsSent: true } write] ? write.Since : _beganAt) + _call.Limit;
+        _call.Limit
+        + (
+            HasLostTry ? _numbered!.OpenSince
+            : _call.Kind == CallKind.Write && _attempts is [{ IsSent: true } write, ..] ? write.Since
+            : _beganAt
+        );
 
     /// <summary>Runs the call. Throws only if it is cancelled, or its request cannot be made.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -76,6 +81,7 @@ internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
         Context.CountCall(-SharingWeight);
         _signal.Dispose();
         _attempts.ForEach(static attempt => attempt.Abandon());
+        _numbered?.End();
         _history?.Dispose();
     }
 
@@ -100,6 +106,9 @@ internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
     {
         switch (result)
         {
+            case Sent.Faulted when HasOpenTry:
+                _numbered!.MayRepeat = false;
+                return null;
             case Sent.Faulted(var problem):
                 problem.Throw();
                 break;
@@ -110,6 +119,11 @@ internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
                 return null;
             case Sent.SendAlone or Sent.Returned:
                 return null;
+        }
+
+        if (_numbered is not null && !NumberedWrite.IsSettled(result))
+        {
+            return TakeUnsettled(_numbered, attempt, result, now);
         }
 
         var verdict = router.Judge(attempt, result, now);
@@ -133,14 +147,14 @@ internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
 
     private Sent? EndIfOver(TimeSpan now, CancellationToken cancellationToken)
     {
-        if (cancellationToken.IsCancellationRequested && (!_call.MustBeAwaited || WithdrawAll()))
+        if (cancellationToken.IsCancellationRequested && (!_call.MustBeAwaited || (!HasLostTry && WithdrawAll())))
         {
             throw new OperationCanceledException(cancellationToken);
         }
 
         if (Context.IsDisposed)
         {
-            return WithdrawAll()
+            return !HasLostTry && WithdrawAll()
                 ? new Sent.Nowhere("The client was disposed of before the call was sent.")
                 : new Sent.Lost("The client was disposed of before the answer was complete.");
         }
@@ -172,7 +186,7 @@ internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
         return _call.Kind == CallKind.Read ? _history?.Answer ?? timeout : timeout;
     }
 
-    private Sent Failure() => History.Failure(router.SilentNodes(_call), Context);
+    private Sent Failure() => _numbered?.Lost ?? History.Failure(router.SilentNodes(_call), Context);
 
     // Returns the result of the call if no attempt is left to make.
     private Sent? BeginAttemptIfDue(TimeSpan now)
@@ -187,9 +201,14 @@ internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
             return null;
         }
 
-        if (_call.IsRepeatable && _attempts is [{ IsStalled: true, Carrier.Watch.HasFoundSilence: true } silent])
+        if (_attempts is [{ IsStalled: true, Carrier.Watch.HasFoundSilence: true } silent] && _call.OnlyWaits)
         {
             return LeaveToCaller(silent, now);
+        }
+
+        if (HasOpenTry && _attempts.TrueForAll(static attempt => attempt.IsStalled))
+        {
+            return Repeat(_numbered!, now);
         }
 
         if (_attempts.Count == 0 && _history is { Refusal: not null, SecondTry: null })
@@ -209,13 +228,13 @@ internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
 
         if (now >= SlowAt())
         {
-            TryAgainBesideSlowRead(now);
+            TryAgainBesideSlowAttempt(now);
         }
 
         return null;
     }
 
-    private bool IsWithoutMajority() => _attempts.Count == 0 && router.HasNoMajority(_call, History.WithoutQuorum);
+    private bool IsWithoutMajority() => _attempts.Count == 0 && !HasLostTry && router.HasNoMajority(_call, History.WithoutQuorum);
 
     // The answer may still come, so the call waits for it as long as a repetition would have no node.
     private Sent.Lost? LeaveToCaller(Attempt silent, TimeSpan now)
@@ -283,8 +302,8 @@ internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
         return null;
     }
 
-    // The node answers its probes, but the read's own connection may be dead, and so may any other in a pool.
-    private void TryAgainBesideSlowRead(TimeSpan now)
+    // The node answers its probes, but the attempt's own connection may be dead, and so may any other in a pool.
+    private void TryAgainBesideSlowAttempt(TimeSpan now)
     {
         var node = router.ChooseForSecondTry(_call, [.. _attempts.Select(static slow => slow.Link)], maySameNode: true);
         if (node is null || !TryBeginSecondTry(node, now, Transport.NewConnection, ClientMetrics.Slow))
@@ -307,17 +326,17 @@ internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
 
     private Attempt Begin(NodeLink node, TimeSpan now, Transport transport)
     {
-        var attempt = new Attempt(this, node, now);
+        var attempt = new Attempt(this, node, now) { Write = _numbered, IsRepeat = HasOpenTry };
         _attempts.Add(attempt);
         node.Send(attempt, transport);
         return attempt;
     }
 
-    // Returns the time at which a read that has no answer gets a second try.
+    // Returns the time at which a call that has no answer gets a second try.
     private TimeSpan SlowAt()
     {
-        var mayOverlap = _call is { Kind: CallKind.Read, MayBlock: false, OnlyAt: null } && _history?.SecondTry is null;
-        if (!mayOverlap || _attempts is not [.., { IsAnswering: false } last])
+        var mayOverlap = _call is { Kind: CallKind.Read, MayBlock: false, OnlyAt: null } || MayRepeatIfSlow;
+        if (!mayOverlap || _history?.SecondTry is not null || _attempts is not [.., { IsAnswering: false } last])
         {
             return Never;
         }

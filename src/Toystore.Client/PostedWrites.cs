@@ -32,9 +32,7 @@ internal sealed class PostedWrites(ClientContext context)
 
         if (!isKey || request.Method == HttpMethod.Delete)
         {
-            var separator = target.Contains('?', StringComparison.Ordinal) ? '&' : '?';
-            var method = request.Method == HttpMethod.Put ? "put" : "delete";
-            request.RequestUri = Requests.UrlOf(request.RequestUri, $"{target}{separator}method={method}");
+            Requests.AddParameter(request, "method", request.Method == HttpMethod.Put ? "put" : "delete");
         }
 
         request.Method = HttpMethod.Post;

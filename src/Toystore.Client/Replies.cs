@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Text;
 using System.Text.Json;
+using Toystore.Calls;
 using Toystore.Core;
 
 namespace Toystore.Client;
@@ -83,8 +84,19 @@ internal static class Replies
             {
                 StandIns = StandIns(answer),
             },
+            200 when answer.Context is { } context && UpdateCodec.ResultIn(answer.Body) is { } result => new WriteOutcome.Done(
+                context,
+                Copies(answer),
+                Durability(answer)
+            )
+            {
+                StandIns = StandIns(answer),
+                Update = result,
+            },
             412 => new WriteOutcome.PreconditionFailed(answer.Context),
             409 when answer.Problem.Name == ElementCalls.WrongType => new WriteOutcome.Invalid(RequestRules.HoldsCollection),
+            409 when answer.Problem.Name == "not-a-number" => new WriteOutcome.NotDone(NotDoneReason.NotANumber, answer.Detail),
+            409 when answer.Problem.Name == "out-of-range" => new WriteOutcome.NotDone(NotDoneReason.OutOfRange, answer.Detail),
             409 => new WriteOutcome.NotDone(NotDoneReason.TooManySiblings, answer.Detail),
             413 => new WriteOutcome.NotDone(NotDoneReason.TooLarge, answer.Detail),
             429 => new WriteOutcome.NotDone(NotDoneReason.Overloaded, answer.Detail),

@@ -124,7 +124,7 @@ internal sealed class RequestPool : IAttemptCarrier
         };
 
     // A write that blocks could not move anyway, unless its caller repeats it.
-    private static bool IsWatched(Attempt attempt) => attempt.Call is not { MayBlock: true, Kind: CallKind.Write, IsRepeatable: false };
+    private static bool IsWatched(Attempt attempt) => attempt.Call is not { MayBlock: true, Kind: CallKind.Write, OnlyWaits: false };
 
     private async Task SendLargeReadsAsync()
     {
@@ -189,6 +189,7 @@ internal sealed class RequestPool : IAttemptCarrier
             using var request = call.Request?.Invoke(_link.Address)
                 ?? Requests.Of(_link.Address, call.Shared!, _context.Options.AnnouncedBytesMin);
             _context.Sign(request);
+            Requests.Number(request, attempt.TakeNumber());
             var isPosted = _link.Posts.TryConvert(request);
             if (request.Content is { } body)
             {

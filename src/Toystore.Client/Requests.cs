@@ -66,6 +66,24 @@ internal static class Requests
             _ => throw new ArgumentOutOfRangeException(nameof(call)),
         };
 
+    /// <summary>Adds the number of a write to its request, if it has one.</summary>
+    public static void Number(HttpRequestMessage request, CallTry? numbered)
+    {
+        Add(request, CallTry.Header, numbered?.HeaderText);
+        if (numbered is { IsRepeat: true })
+        {
+            AddParameter(request, CallTry.RepeatParameter, "true");
+        }
+    }
+
+    /// <summary>Adds a parameter that needs no escaping to the query of a request.</summary>
+    public static void AddParameter(HttpRequestMessage request, string name, string value)
+    {
+        var target = request.RequestUri!.PathAndQuery;
+        var separator = target.Contains('?', StringComparison.Ordinal) ? '&' : '?';
+        request.RequestUri = UrlOf(request.RequestUri, $"{target}{separator}{name}={value}");
+    }
+
     /// <summary>Creates a read of one key.</summary>
     public static HttpRequestMessage Get(Uri node, Key key, ReadOptions options)
     {
@@ -86,16 +104,22 @@ internal static class Requests
     }
 
     /// <summary>
-    /// Creates a write or, without a value, a delete. Both have a body, even if it is empty: .NET retries requests without a body by
-    /// itself, and it must not decide whether to retry a write.
+    /// Creates a write or, without a value, an update or a delete. All have a body, even if it is empty: .NET retries requests without a
+    /// body by itself, and it must not decide whether to retry a write.
     /// </summary>
     public static HttpRequestMessage Write(Uri node, Key key, Value? value, WriteOptions options, int announcedBytesMin)
     {
-        var request = To(node, value is null ? HttpMethod.Delete : HttpMethod.Put, KeyTarget(KeyRoot, key));
-        request.Content = new ReadOnlyMemoryContent(value?.Bytes ?? default);
+        var request = To(node, value is null && options.Update is null ? HttpMethod.Delete : HttpMethod.Put, KeyTarget(KeyRoot, key));
+        var body = options.Update is { } update ? UpdateCodec.BodyOf(update) : value?.Bytes ?? default;
+        request.Content = new ReadOnlyMemoryContent(body);
+        request.Headers.ExpectContinue = IsAnnounced(body, announcedBytesMin) ? true : null;
+        if (options.Update is not null)
+        {
+            AddParameter(request, UpdateCodec.Parameter, "true");
+        }
+
         if (value is { } written)
         {
-            request.Headers.ExpectContinue = IsAnnounced(written.Bytes, announcedBytesMin) ? true : null;
             if (written.ContentType is { } contentType)
             {
                 request.Content.Headers.TryAddWithoutValidation("Content-Type", contentType);

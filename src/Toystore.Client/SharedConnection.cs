@@ -177,7 +177,8 @@ internal sealed class SharedConnection : IAttemptCarrier, IDisposable
                 }
 
                 Watch.Begin();
-                _ = wires.Calls.Send(attempt.Number, attempt.Call.Shared!, attempt.Span);
+                var call = attempt.TakeNumber() is { } numbered ? attempt.Call.Shared! with { Try = numbered } : attempt.Call.Shared!;
+                _ = wires.Calls.Send(attempt.Number, call, attempt.Span);
             }
         }
 

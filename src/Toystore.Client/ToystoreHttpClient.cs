@@ -6,9 +6,9 @@ namespace Toystore.Client;
 /// <summary>
 /// A client of a cluster over HTTP. It finds the members, begins each call at an owner of its key, and moves to another node if that one is
 /// down, silent or not ready. While no node accepts calls, they wait up to their timeout. Small calls that overlap share a connection to
-/// each node. A write that may have reached a node is never sent twice: its outcome is <see cref="WriteOutcome.Unknown"/>, and the caller
-/// may retry it with the same <see cref="WriteOptions.RequestId"/>. Safe to call from any thread; keep one client for the life of the
-/// application.
+/// each node. A write that goes through the log has a number, and is sent again until its reply is known, but never runs twice. Any other
+/// write whose answer is lost is <see cref="WriteOutcome.Unknown"/>, and the caller may retry it with the same
+/// <see cref="WriteOptions.RequestId"/>. Safe to call from any thread; keep one client for the life of the application.
 /// </summary>
 public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposable
 {
@@ -71,7 +71,6 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
         WriteAsync(key, null, options ?? new WriteOptions(), cancellationToken);
 
     /// <inheritdoc/>
-    /// <remarks>Reads, and writes on condition that nobody else has written meanwhile; starts again if somebody has.</remarks>
     public ValueTask<WriteOutcome> UpdateAsync(
         Key key,
         Update update,
@@ -80,7 +79,10 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
     )
     {
         ArgumentNullException.ThrowIfNull(update);
-        return OptimisticUpdate.RunAsync(this, key, update, options ?? new WriteOptions(), _options, cancellationToken);
+        options ??= new WriteOptions();
+        return (Requests.Check((update as Update.Swap)?.By, options) ?? RequestRules.Check(update, options)) is { } problem
+            ? new(new WriteOutcome.Invalid(problem))
+            : WriteAsync(key, null, options with { Update = update }, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -221,7 +223,6 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
             Key = key,
             MayBlock = mayBlock,
             MustBeAwaited = !onlyReads,
-            IsRepeatable = !onlyReads && commands is { OnlyWaits: true } or SharedCall.Commands { Request.IsRepeatable: true },
         };
 
     private async ValueTask<string?> AskForClusterAsync(CancellationToken cancellationToken)

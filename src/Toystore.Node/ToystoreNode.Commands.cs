@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Toystore.Calls;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Eviction;
@@ -38,6 +39,7 @@ public sealed partial class ToystoreNode
                     {
                         IsTransaction = true,
                         User = request.User,
+                        Try = parsed.IsWrite ? request.Try : null,
                         Watched = request.Watched ?? [],
                     },
                     parsed.Name,
@@ -97,6 +99,25 @@ public sealed partial class ToystoreNode
         var command = Job.CommandOf(request);
         using var ticket = Caches?.Begin(command, request, whole.IsNoTouch);
         await (ticket?.WaitAsync() ?? Task.CompletedTask);
+        if (command.IsWrite && whole.Try is { } numbered)
+        {
+            if (FindCommands(writes: true, out var problem) is not { } router)
+            {
+                return problem!;
+            }
+
+            var job = new Job([request]) { Try = numbered };
+            if (router.TakesNumber(job))
+            {
+                return await router.RunNumberedAsync(job);
+            }
+
+            if (numbered.IsRepeat)
+            {
+                return new Reply.Error($"ERR {CallTry.NotRepeatable}");
+            }
+        }
+
         var keys = new SessionKeys(new ClientState(), this, FindCommands, (int)_options.ValueBytesMax, _time);
         return await keys.DispatchAsync(request, waitAsync: waiting => WaitAsync(waiting, cancellationToken));
     }

@@ -203,7 +203,7 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
         RunAsync(operation, command with { Name = "EVAL_RO" }, cancellationToken);
 
     private ValueTask<CommandOutcome> RunAsync(string operation, ToystoreCommand command, CancellationToken cancellationToken) =>
-        store.RequireReplyAsync($"{operation} in the queue {Name}", new([command]) { IsRepeatable = true }, cancellationToken);
+        store.RequireReplyAsync($"{operation} in the queue {Name}", new([command]), cancellationToken);
 
     // The item stays there for other receivers. Stores cannot cancel the wait.
     private async Task<bool> WaitForItemAsync(Key list)

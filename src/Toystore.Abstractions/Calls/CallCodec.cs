@@ -8,7 +8,7 @@ namespace Toystore.Calls;
 /// <summary>Writes and reads the frames of a client (docs/protocols/calls.md).</summary>
 internal static class CallCodec
 {
-    private const int OptionsBytesMax = 400; // with a content type and an encoding
+    private const int OptionsBytesMax = 400; // with a content type, an encoding and a number
     private const int ArgumentBytes = 3;
 
     private enum Kind : byte
@@ -19,6 +19,8 @@ internal static class CallCodec
         OnKey,
         Command,
         Transaction,
+        Update,
+        Numbered, // precedes another kind
     }
 
     private enum Condition : byte
@@ -36,7 +38,7 @@ internal static class CallCodec
         {
             SharedCall.Read read => read.Key.Length,
             SharedCall.Write(var key, var value, var options) => (long)key.Length
-                + (value?.Bytes.Length ?? 0)
+                + (value?.Bytes ?? UpdateCodec.PayloadOf(options.Update)).Length
                 + (options.Context?.Text.Length ?? 0)
                 + ((options.Precondition as Precondition.Unchanged)?.Since.Text.Length ?? 0),
             SharedCall.OnKey(var command) => command.Key.Length + BytesOf(command.Name, command.Arguments),
@@ -51,6 +53,12 @@ internal static class CallCodec
     /// <summary>Writes a call whose options have been checked.</summary>
     public static void Write(ByteWriter to, SharedCall call)
     {
+        if (call.Try is { } numbered)
+        {
+            to.U8((byte)Kind.Numbered);
+            numbered.Write(to);
+        }
+
         switch (call)
         {
             case SharedCall.Read(var key, var options):
@@ -58,6 +66,12 @@ internal static class CallCodec
                 to.Counted(key.Span);
                 WriteQuorum(to, options.R, options.Policy, options.Timeout, options.Sloppy);
                 to.Bool(options.IsNoTouch);
+                break;
+            case SharedCall.Write(var key, _, { Update: { } update } options):
+                to.U8((byte)Kind.Update);
+                to.Counted(key.Span);
+                WriteOptions(to, options);
+                UpdateCodec.Write(to, update);
                 break;
             case SharedCall.Write(var key, var value, var options):
                 to.U8((byte)(value is null ? Kind.Delete : Kind.Put));
@@ -94,13 +108,22 @@ internal static class CallCodec
     public static SharedCall? Read(ReadOnlyMemory<byte> frame)
     {
         var from = new ByteReader(frame);
-        SharedCall call = (Kind)from.U8(max: (int)Kind.Transaction) switch
+        var kind = (Kind)from.U8(max: (int)Kind.Numbered);
+        CallTry? numbered = null;
+        if (kind == Kind.Numbered)
+        {
+            numbered = CallTry.Read(ref from);
+            kind = (Kind)from.U8(max: (int)Kind.Update);
+        }
+
+        SharedCall call = kind switch
         {
             Kind.Read => new SharedCall.Read(ReadKey(ref from), ReadReadOptions(ref from)),
-            Kind.Put => new SharedCall.Write(ReadKey(ref from), from.Value(), ReadWriteOptions(ref from)),
-            Kind.Delete => new SharedCall.Write(ReadKey(ref from), null, ReadWriteOptions(ref from)),
-            Kind.OnKey => new SharedCall.OnKey(new KeyCommand(from.Text(), ReadKey(ref from), ReadArguments(ref from))),
-            var kind => new SharedCall.Commands(ReadRequest(ref from, isTransaction: kind == Kind.Transaction)),
+            Kind.Put => new SharedCall.Write(ReadKey(ref from), from.Value(), ReadWriteOptions(ref from)) { Try = numbered },
+            Kind.Delete => new SharedCall.Write(ReadKey(ref from), null, ReadWriteOptions(ref from)) { Try = numbered },
+            Kind.Update => new SharedCall.Write(ReadKey(ref from), null, ReadUpdate(ref from)) { Try = numbered },
+            Kind.OnKey => new SharedCall.OnKey(new(from.Text(), ReadKey(ref from), ReadArguments(ref from))) { Try = numbered },
+            _ => new SharedCall.Commands(ReadRequest(ref from, isTransaction: kind == Kind.Transaction)) { Try = numbered },
         };
         return from.IsWhole ? call : null;
     }
@@ -189,6 +212,8 @@ internal static class CallCodec
             },
         };
     }
+
+    private static WriteOptions ReadUpdate(ref ByteReader from) => ReadWriteOptions(ref from) with { Update = UpdateCodec.Read(ref from) };
 
     private static void WriteArguments(ByteWriter to, IReadOnlyList<ReadOnlyMemory<byte>> arguments)
     {

@@ -46,13 +46,25 @@ internal static class CallFields
     /// <summary>Reads a context, or null.</summary>
     public static ContextToken? Token(this ref ByteReader from) => from.Text() is { Length: > 0 } text ? new ContextToken(text) : null;
 
+    /// <summary>Writes the milliseconds since the year 1 plus one, or 0 for null.</summary>
+    public static void Moment(this ByteWriter to, DateTimeOffset? moment) =>
+        to.Number(moment is { } given ? (ulong)(given.UtcTicks / TimeSpan.TicksPerMillisecond) + 1 : 0);
+
+    /// <summary>Reads a time, or null.</summary>
+    public static DateTimeOffset? OptionalMoment(this ref ByteReader from)
+    {
+        var number = from.Number();
+        from.Require(number <= MillisecondsMax + 1);
+        return number == 0 || from.HasFailed ? null : DateTimeOffset.MinValue + TimeSpan.FromMilliseconds((long)number - 1);
+    }
+
     /// <summary>Writes a value whose content type and encoding are short and ASCII.</summary>
     public static void Value(this ByteWriter to, Value value)
     {
         to.Counted(value.Bytes.Span);
         to.Ascii(value.ContentType ?? "");
         to.Ascii(value.ContentEncoding ?? "");
-        to.Number(value.ExpiresAt is { } moment ? (ulong)(moment.UtcTicks / TimeSpan.TicksPerMillisecond) + 1 : 0);
+        to.Moment(value.ExpiresAt);
     }
 
     /// <summary>Reads a value.</summary>
@@ -61,10 +73,7 @@ internal static class CallFields
         var bytes = from.Counted();
         var type = from.Ascii(usual: ObjectFormat.PlainText);
         var encoding = from.Ascii();
-        var expiry = from.Number();
-        from.Require(expiry <= MillisecondsMax + 1);
-        DateTimeOffset? expiresAt =
-            expiry == 0 || from.HasFailed ? null : DateTimeOffset.MinValue + TimeSpan.FromMilliseconds((long)expiry - 1);
+        var expiresAt = from.OptionalMoment();
         return new Value(bytes, type.Length > 0 ? type : null, expiresAt) { ContentEncoding = encoding.Length > 0 ? encoding : null };
     }
 }

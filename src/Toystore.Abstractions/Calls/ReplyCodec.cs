@@ -17,6 +17,7 @@ internal static class ReplyCodec
         Failed,
         SendAlone,
         Closing,
+        Updated,
     }
 
     private enum Item : byte
@@ -51,11 +52,16 @@ internal static class ReplyCodec
                 WriteMarks(to, missing);
                 break;
             case SharedReply.Succeeded(WriteOutcome.Done done):
-                to.U8((byte)Kind.Written);
+                to.U8((byte)(done.Update is null ? Kind.Written : Kind.Updated));
                 to.Token(done.Context);
                 to.Count(done.Copies);
                 to.U8((byte)done.Durability);
                 to.Count(done.StandIns);
+                if (done.Update is { } result)
+                {
+                    UpdateCodec.Write(to, result);
+                }
+
                 break;
             case SharedReply.Succeeded(CommandOutcome item):
                 to.U8((byte)Kind.Replied);
@@ -85,7 +91,7 @@ internal static class ReplyCodec
     public static SharedReply? Read(ReadOnlyMemory<byte> frame)
     {
         var from = new ByteReader(frame);
-        SharedReply reply = (Kind)from.U8(max: (int)Kind.Closing) switch
+        SharedReply reply = (Kind)from.U8(max: (int)Kind.Updated) switch
         {
             Kind.Failed => new SharedReply.Failed(
                 from.U16(),
@@ -181,13 +187,14 @@ internal static class ReplyCodec
                 MayBeStale = from.Bool(),
                 IsLocal = new(from.Bool()),
             },
-            Kind.Written => new WriteOutcome.Done(
+            Kind.Written or Kind.Updated => new WriteOutcome.Done(
                 from.Token().GetValueOrDefault(),
                 from.Number(int.MaxValue),
                 (WriteDurability)from.U8(max: (int)WriteDurability.Os)
             )
             {
                 StandIns = from.Number(int.MaxValue),
+                Update = kind == Kind.Updated ? UpdateCodec.ReadResult(ref from) : null,
             },
             _ => ReadItem(ref from, NestingMax),
         };

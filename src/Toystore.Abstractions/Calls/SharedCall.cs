@@ -35,6 +35,9 @@ internal abstract record SharedCall
 
     private SharedCall() { }
 
+    /// <summary>The try of a numbered write that this call is; null if it has no number.</summary>
+    public CallTry? Try { get; init; }
+
     /// <summary>
     /// True if the call may begin at any owner of its key. Scripts, transactions and conditional writes are best sent straight to the
     /// leader. Other writes go there too, because their readers would see siblings if they met at different owners.
@@ -59,7 +62,7 @@ internal abstract record SharedCall
     /// <summary>A read of a key.</summary>
     public sealed record Read(Key Key, ReadOptions Options) : SharedCall;
 
-    /// <summary>A write or, without a value, a delete.</summary>
+    /// <summary>A write or, without a value, a delete or the <see cref="WriteOptions.Update"/> in its options.</summary>
     public sealed record Write(Key Key, Value? Value, WriteOptions Options) : SharedCall;
 
     /// <summary>A command on one key.</summary>

@@ -1,3 +1,4 @@
+using Toystore.Calls;
 using Toystore.Core;
 
 namespace Toystore;
@@ -24,8 +25,8 @@ public sealed record CommandRequest(IReadOnlyList<ToystoreCommand> Commands)
     /// <summary>True for a <see cref="KeyCommand"/>, which may use no other key than its first argument.</summary>
     internal bool IsOnOneKey { get; init; }
 
-    /// <summary>True if the caller resolves an unknown outcome by itself, so that a client need not wait for a silent node.</summary>
-    internal bool IsRepeatable { get; init; }
+    /// <inheritdoc cref="WriteOptions.Try"/>
+    internal CallTry? Try { get; init; }
 
     /// <inheritdoc cref="ReadOptions.IsNoTouch"/>
     internal bool IsNoTouch { get; init; }

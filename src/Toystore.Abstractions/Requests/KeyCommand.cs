@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Toystore.Calls;
 using Toystore.Core;
 
 namespace Toystore;
@@ -15,6 +16,9 @@ public sealed record KeyCommand(string Name, Key Key, IReadOnlyList<ReadOnlyMemo
     /// <summary>The longest time for which a node lets a command block.</summary>
     public static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(5);
 
+    /// <inheritdoc cref="WriteOptions.Try"/>
+    internal CallTry? Try { get; init; }
+
     /// <summary>Creates a command whose arguments are strings, numbers or bytes.</summary>
     /// <exception cref="ArgumentException">An argument has another type.</exception>
     public static KeyCommand Of(string name, Key key, params IEnumerable<object> arguments) =>
@@ -25,7 +29,12 @@ public sealed record KeyCommand(string Name, Key Key, IReadOnlyList<ReadOnlyMemo
 
     /// <summary>Returns the request that runs this command.</summary>
     internal CommandRequest ToRequest() =>
-        new([new ToystoreCommand(Name, [Databases.NameOf(Key), .. Arguments])]) { Database = Databases.Of(Key.Span), IsOnOneKey = true };
+        new([new ToystoreCommand(Name, [Databases.NameOf(Key), .. Arguments])])
+        {
+            Database = Databases.Of(Key.Span),
+            IsOnOneKey = true,
+            Try = Try,
+        };
 
     /// <summary>Returns the bytes of an argument.</summary>
     internal static ReadOnlyMemory<byte> BytesOf(object argument) =>

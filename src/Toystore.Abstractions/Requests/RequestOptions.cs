@@ -89,6 +89,9 @@ public sealed record WriteOptions
     /// <summary>The update given to <see cref="IToystore.UpdateAsync"/>, on its way to the owner that applies it.</summary>
     internal Update? Update { get; init; }
 
+    /// <summary>The try of a .NET client's numbered write, at the node that has got it; null for any other request.</summary>
+    internal Calls.CallTry? Try { get; init; }
+
     /// <summary>True for the write of a Redis client, which obeys the setting <c>without-majority</c>. Not sent to other nodes.</summary>
     internal bool IsOfRedis { get; init; }
 

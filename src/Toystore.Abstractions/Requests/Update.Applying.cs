@@ -104,12 +104,13 @@ public abstract partial record Update
 
     private static Made Expired(Value? current, Expire expire, DateTimeOffset now)
     {
+        var told = expire.OmitsValue ? null : current;
         if (current is not { } value || (expire.At is null && value.ExpiresAt is null) || !Applies(expire, value.ExpiresAt))
         {
-            return Unchanged(current, current);
+            return Unchanged(current, told);
         }
 
-        return expire.At <= now ? new Made(null, new UpdateResult(true, current, 0)) : Changed(value with { ExpiresAt = expire.At }, value);
+        return expire.At <= now ? new Made(null, new UpdateResult(true, told, 0)) : Changed(value with { ExpiresAt = expire.At }, told);
     }
 
     private static bool Applies(Expire expire, DateTimeOffset? now) =>

@@ -45,6 +45,9 @@ public abstract partial record Update
     {
         /// <summary>The condition under which the expiry changes.</summary>
         public ExpireRule Rule { get; init; }
+
+        /// <summary>True if the caller does not need the value, which then stays where it is.</summary>
+        internal bool OmitsValue { get; init; }
     }
 }
 

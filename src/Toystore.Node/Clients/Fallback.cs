@@ -16,10 +16,17 @@ internal sealed class Fallback(MergeSender sender, MergedSlots merged, CurrentCl
 {
     private const int TriesMax = 8; // of a command that finds more keys whenever it runs
 
+    /// <summary>True if an operation can run without the log.</summary>
+    public bool MayMerge(Job job) =>
+        job.MayFallBack(cluster.Now)
+        && !RecordCommands.Has(job)
+        && !job.Keys.IsEmpty
+        && job is not { OnlySlot: null, IsScriptOrTransaction: true, RunAsPipeline: null };
+
     /// <summary>Returns the reply of an operation, or the refusal if it cannot be merged.</summary>
     public async ValueTask<Reply> RunAsync(Job job, Reply refusal, Steps steps)
     {
-        if (!job.MayFallBack(cluster.Now) || RecordCommands.Has(job) || job.Keys.IsEmpty)
+        if (!MayMerge(job))
         {
             return refusal;
         }
@@ -32,7 +39,7 @@ internal sealed class Fallback(MergeSender sender, MergedSlots merged, CurrentCl
 
         if (job.IsScriptOrTransaction)
         {
-            return job.RunAsPipeline is { } pipeline ? await pipeline() : refusal;
+            return await job.RunAsPipeline!();
         }
 
         var request = job.Commands[0];

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Toystore.Calls;
 using Toystore.Commands;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
@@ -340,13 +341,26 @@ internal sealed class Pipeline(
         var job = operation.Job;
         var line = operation.Line!;
         operation.GoesAlone = reply is Reply.SendAlone;
-        if (reply is Reply.Error { Cause: ErrorCause.Unavailable })
+        var isUnavailable = reply is Reply.Error { Cause: ErrorCause.Unavailable };
+        var isJustLocal = reply is Reply.Error { Code: RefusalCode.JustLocal };
+        var isHalved =
+            reply is Reply.Error { Cause: ErrorCause.TooLarge } or Reply.Error { Code: RefusalCode.JobTooLarge } && KeyParts.CanSplit(job);
+
+        // Another try of a numbered write may run in the log, so only its client can let it take another way.
+        if (job.Try is { } numbered && reply is not Reply.Skipped && !(isJustLocal && RecordCommands.Has(job)))
+        {
+            var leavesLog = isHalved || isJustLocal || (isUnavailable && fallback.MayMerge(job));
+            numbered.Mark = leavesLog ? CallTry.Unnumbered : CallReceipts.MarkOf(reply);
+            return reply;
+        }
+
+        if (isUnavailable)
         {
             operation.Steps = FallbackOf(job, reply);
             return null;
         }
 
-        if (reply is Reply.Error { Code: RefusalCode.JustLocal })
+        if (isJustLocal)
         {
             operation.Steps = RouteAsLocal(job, reply);
             return null;
@@ -359,7 +373,7 @@ internal sealed class Pipeline(
             return waited > TimeoutsOfBatch * limits.Timeout && !operation.GoesAlone && job.Deadline is null ? NoLeader : null;
         }
 
-        if (reply is Reply.Error { Cause: ErrorCause.TooLarge } or Reply.Error { Code: RefusalCode.JobTooLarge } && KeyParts.CanSplit(job))
+        if (isHalved)
         {
             operation.Steps = HalvesOf(job);
             return null;

@@ -1,3 +1,4 @@
+using Toystore.Calls;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
@@ -127,7 +128,7 @@ internal sealed class Ways(
         var replacesAll = options is { W: null, Context: null } && policy != ConflictPolicy.Siblings;
         if (!options.DependsOnValue && !replacesAll)
         {
-            return await WriteByQuorumAsync(write);
+            return options.Try is { IsRepeat: true } ? new WriteOutcome.Invalid(CallTry.NotRepeatable) : await WriteByQuorumAsync(write);
         }
 
         var reply = await InTimeAsync(RecordCommands.Write(new PeerRequest.CoordinateWrite(key, value, options)), deadline);
@@ -140,6 +141,13 @@ internal sealed class Ways(
         if (!mayMerge || reply is not Reply.Error { Cause: ErrorCause.Unavailable })
         {
             return FailureOf(reply, ConditionalWrites.CopiesOf(cluster.Ring.QuorumsOf(slot)));
+        }
+
+        // Another try of a numbered write may run in the log, so only its client can let it merge.
+        if (options.Try is { } numbered)
+        {
+            numbered.Mark = CallTry.Unnumbered;
+            return FailureOf(reply, copies: 0);
         }
 
         counters.CountFallback();

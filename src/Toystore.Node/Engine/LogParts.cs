@@ -229,6 +229,7 @@ internal sealed class LogParts
                 announcer
             ),
             longRuns,
+            receipts.Calls,
             entries,
             behind,
             time

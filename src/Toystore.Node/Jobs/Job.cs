@@ -1,3 +1,4 @@
+using Toystore.Calls;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
@@ -29,6 +30,9 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
 
     /// <summary>The user whose rights hold for the job's listings and scripts; null if these may do everything.</summary>
     public string? User { get; init; }
+
+    /// <summary>The try of a .NET client's numbered write that the job is; null if it has no number.</summary>
+    public CallTry? Try { get; init; }
 
     /// <summary>True for a read that fails rather than be answered without a quorum, as when a write or a backup builds on it.</summary>
     public bool RefusesStale { get; init; }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Toystore.Calls;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Bytes;
@@ -23,6 +24,7 @@ internal static class JobCodec
     private const int OfUser = 2;
     private const int HasDatabases = 4;
     private const int WantsFootprint = 8;
+    private const int IsNumbered = 16;
     private const int DepthMax = Commands.Scripts.ScriptReplies.NestingMax + 100;
 
     /// <summary>The error in the place of a reply that does not fit into a frame.</summary>
@@ -189,7 +191,8 @@ internal static class JobCodec
         }
 
         var flags = (job.IsTransaction ? OfTransaction : 0) | (job.User is null ? 0 : OfUser) | (hasDatabases ? HasDatabases : 0);
-        to.U8((byte)(flags | (job.Footprint is null ? 0 : WantsFootprint)));
+        to.U8((byte)(flags | (job.Footprint is null ? 0 : WantsFootprint) | (job.Try is null ? 0 : IsNumbered)));
+        job.Try?.Write(to);
         if (job.User is { } user)
         {
             to.Ascii(user);
@@ -247,7 +250,8 @@ internal static class JobCodec
 
     private static Job ReadJob(ref ByteReader from, ScriptDigests? scripts)
     {
-        var flags = from.U8(max: OfTransaction | OfUser | HasDatabases | WantsFootprint);
+        var flags = from.U8(max: OfTransaction | OfUser | HasDatabases | WantsFootprint | IsNumbered);
+        var numbered = (flags & IsNumbered) != 0 ? CallTry.Read(ref from) : null;
         var user = (flags & OfUser) != 0 ? from.Ascii() : null;
         var isTransaction = (flags & OfTransaction) != 0;
         var isStrict = from.Bool();
@@ -287,6 +291,7 @@ internal static class JobCodec
             IsStrict = isStrict,
             Place = place,
             User = user,
+            Try = numbered,
             Watched = watched,
             Foreign = foreign,
             Footprint = (flags & WantsFootprint) != 0 ? new Footprint() : null,

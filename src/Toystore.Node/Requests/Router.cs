@@ -262,7 +262,9 @@ internal sealed class Router(
     public void Leave(bool isLocal = false) => Interlocked.Decrement(ref CounterOf(isLocal));
 
     private ValueTask<WriteAttempt> RouteAsync(RoutedWrite write) =>
-        Ways is null || write.Snapshot.View == OwnerView.Local ? writeRouter.RouteWriteAsync(write) : Ways.WriteAsync(write);
+        Ways is not null && write.Snapshot.View != OwnerView.Local ? Ways.WriteAsync(write)
+        : write.Options.Try is { IsRepeat: true } ? new(new WriteOutcome.Invalid(Calls.CallTry.NotRepeatable))
+        : writeRouter.RouteWriteAsync(write);
 
     private ref int CounterOf(bool isLocal) => ref isLocal ? ref _localUnderway : ref _underway;
 }

@@ -27,6 +27,12 @@ internal enum EntryItem : byte
 
     /// <summary>The last number of each slot, and <see cref="Receipts.Horizon"/>.</summary>
     Checkpoint = 6,
+
+    /// <summary>A <see cref="Running.CallReceipt"/>.</summary>
+    CallReceipt = 7,
+
+    /// <summary>The <see cref="CallReceipts.Horizon"/>, in a checkpoint. The receipts that still count follow it.</summary>
+    CallHorizon = 8,
 }
 
 /// <summary>
@@ -108,6 +114,9 @@ internal sealed class EntryWriter(ReplicatedLog log, Backlog backlog)
         to.Counted(replies.Span);
     }
 
+    /// <summary>Adds the receipt of a numbered write.</summary>
+    public void Add(CallReceipt receipt) => receipt.Write(Begin(EntryItem.CallReceipt));
+
     /// <summary>Adds all that the earlier entries are still needed for, so that they can be cut.</summary>
     public void AddCheckpoint(Receipts receipts, IEnumerable<RecordPart> remaining)
     {
@@ -117,6 +126,12 @@ internal sealed class EntryWriter(ReplicatedLog log, Backlog backlog)
         foreach (var receipt in receipts.All)
         {
             receipt.Logged.ForEach(replies => Add(receipt, replies));
+        }
+
+        Begin(EntryItem.CallHorizon).U64((ulong)receipts.Calls.Horizon);
+        foreach (var receipt in receipts.Calls.All)
+        {
+            Add(receipt);
         }
 
         foreach (var part in remaining)

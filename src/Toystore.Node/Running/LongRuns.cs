@@ -1,3 +1,4 @@
+using Toystore.Calls;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Jobs;
@@ -30,6 +31,10 @@ internal sealed class LongRuns(
 
     /// <summary>True if an operation of a batch is under way.</summary>
     public bool IsRunning(Batch batch) => _run?.Batch == batch;
+
+    /// <summary>True if a try of the same numbered write is under way.</summary>
+    public bool IsRunning(CallTry call) =>
+        _run is var (batch, index, _) && batch.Jobs[index].Try is { } running && (running.Lane, running.Number) == (call.Lane, call.Number);
 
     /// <summary>Begins an operation whose keys are open in the workspace.</summary>
     /// <param name="batch">Its batch.</param>

@@ -19,11 +19,15 @@ internal sealed class Receipts(TimeProvider time)
     /// </summary>
     public long Horizon { get; private set; }
 
+    /// <summary>The receipts of the numbered writes of .NET clients.</summary>
+    public CallReceipts Calls { get; } = new(time);
+
     /// <summary>All receipts.</summary>
     public IReadOnlyCollection<BatchReceipt> All => _bySender.Values;
 
     /// <summary>The length of the replies that a checkpoint repeats, in bytes.</summary>
-    public long LoggedBytes => All.SelectMany(static receipt => receipt.Logged).Sum(static replies => (long)replies.Length);
+    public long LoggedBytes =>
+        Calls.LoggedBytes + All.SelectMany(static receipt => receipt.Logged).Sum(static replies => (long)replies.Length);
 
     /// <summary>Returns the receipt of a sender's last batch; null if there is none.</summary>
     public BatchReceipt? Of(ulong sender) => _bySender.GetValueOrDefault(sender);
@@ -52,6 +56,7 @@ internal sealed class Receipts(TimeProvider time)
     /// <summary>Forgets the senders that have been silent for a minute, as far as their entries are committed.</summary>
     public void ForgetSilent(long commit)
     {
+        Calls.ForgetOld();
         foreach (
             var receipt in All.Where(each =>
                     each.KeptUntil.HasPassed(time) && each.End <= commit && each.Batch is not { IsFinished: false }

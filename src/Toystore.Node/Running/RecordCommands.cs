@@ -28,7 +28,8 @@ internal static class RecordCommands
     public static Job Values(ReadOnlyMemory<byte> keys) => JobOf(Words.Of(NodeCommands.Values, keys));
 
     /// <summary>Returns <see cref="NodeCommands.Write"/>.</summary>
-    public static Job Write(PeerRequest.CoordinateWrite write) => JobOf(Words.Of(NodeCommands.Write, write.Key, Encode(write.Write)));
+    public static Job Write(PeerRequest.CoordinateWrite write) =>
+        new([Words.Of(NodeCommands.Write, write.Key, Encode(write.Write)).Kept()]) { Try = write.Options.Try };
 
     /// <summary>Returns <see cref="NodeCommands.Sync"/> for records that were read under a stamp.</summary>
     public static Job Sync(long stamp, IEnumerable<(Key Key, Container Container)> records)

@@ -55,6 +55,12 @@ internal static class Replay
 
                 receipts.Restart(horizon: from.Long());
                 break;
+            case EntryItem.CallReceipt:
+                receipts.Calls.Replay(ref from);
+                break;
+            case EntryItem.CallHorizon:
+                receipts.Calls.Restart(horizon: (long)from.U64());
+                break;
             default:
                 from.Require(false);
                 break;

@@ -16,6 +16,7 @@ internal sealed class Runner(
     CommandRunner commands,
     RecordRunner records,
     LongRuns longRuns,
+    CallReceipts receipts,
     EntryWriter entries,
     WriteBehind behind,
     TimeProvider time
@@ -42,7 +43,7 @@ internal sealed class Runner(
     {
         if (longRuns.TakeResult() is var (ended, index, outcome, hasChanged) && commands.Conclude(ended, index, outcome) is { } reply)
         {
-            ended.Finish(index, reply, hasChanged);
+            Finish(ended, index, reply, hasChanged);
             LogReplies(ended);
         }
 
@@ -152,22 +153,39 @@ internal sealed class Runner(
 
     private bool TryRun(Batch batch, int index)
     {
+        var job = batch.Jobs[index];
+
+        // While the log is stuck, the entry with a receipt may never be committed.
+        if (job.Try is { } call && !entries.IsStuck)
+        {
+            if (longRuns.IsRunning(call))
+            {
+                return false;
+            }
+
+            if (receipts.ReplyTo(call) is { } known)
+            {
+                batch.Finish(index, known, hasChanged: false);
+                return true;
+            }
+        }
+
         var began = time.GetTimestamp();
         Reply? reply;
         bool hasChanged;
-        if (entries.IsStuck && (batch.Jobs[index].IsWrite || RecordCommands.ChangesLog(batch.Jobs[index])))
+        if (entries.IsStuck && (job.IsWrite || job.Try is not null || RecordCommands.ChangesLog(job)))
         {
             reply = NoDisks;
             hasChanged = false;
         }
-        else if (RecordCommands.Has(batch.Jobs[index]))
+        else if (RecordCommands.Has(job))
         {
             workspace.Flush();
             var before = entries.Bytes;
             reply = records.Run(batch, index);
-            hasChanged = batch.Jobs[index].IsWrite && entries.Bytes > before;
+            hasChanged = job.IsWrite && entries.Bytes > before;
         }
-        else if (batch.Jobs[index] is { IsWrite: true, Footprint: { } footprint })
+        else if (job is { IsWrite: true, Footprint: { } footprint })
         {
             // A client that caches keys needs to know the versions that its own write has found and left.
             workspace.Flush();
@@ -182,10 +200,20 @@ internal sealed class Runner(
         batch.Times.AddRun(index, time.GetElapsedTime(began));
         if (reply is not null)
         {
-            batch.Finish(index, reply, hasChanged);
+            Finish(batch, index, reply, hasChanged);
         }
 
         return reply is not null;
+    }
+
+    // A numbered write gets its receipt even if it has changed nothing, or a late try could still change something.
+    private void Finish(Batch batch, int index, Reply reply, bool hasChanged)
+    {
+        batch.Finish(index, reply, hasChanged);
+        if (batch.Jobs[index].Try is { } call && receipts.Keep(call, reply) is { } receipt)
+        {
+            entries.Add(receipt);
+        }
     }
 
     private void LogReplies(Batch batch)

@@ -127,7 +127,10 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
     private ValueTask<CommandOutcome> CallStoreAsync(CommandRequest request, CancellationToken cancellationToken) =>
         request is { IsOnOneKey: true, Commands: [{ Expected: null, ContentType: null } only] }
             ? store.ExecuteAsync(
-                new KeyCommand(only.Name, Key.From(Databases.Join(request.Database, only.Arguments[0])), [.. only.Arguments.Skip(1)]),
+                new KeyCommand(only.Name, Key.From(Databases.Join(request.Database, only.Arguments[0])), [.. only.Arguments.Skip(1)])
+                {
+                    Try = request.Try,
+                },
                 cancellationToken
             )
             : store.RunAsync(request, cancellationToken);
@@ -176,7 +179,7 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
             return;
         }
 
-        var (outcome, _, room) = await RunAsync(request, context.RequestAborted);
+        var (outcome, _, room) = await RunAsync(request with { Try = NumberedRequests.Of(context) }, context.RequestAborted);
         using (room)
         {
             if (ProblemOf(outcome) is { } failure)

@@ -141,6 +141,12 @@ internal sealed class HttpDoor(
             return Answer.Problem(context, MethodParameter.Invalid);
         }
 
+        var isNode = cluster.Node is not null;
+        if (!NumberedRequests.TryTake(context, ref target, isNode))
+        {
+            return Answer.Problem(context, NumberedRequests.NotRepeatable);
+        }
+
         if (path.StartsWith("keys/", StringComparison.Ordinal))
         {
             var its = StoreOf(caller, context).InDatabase(database);
@@ -167,7 +173,7 @@ internal sealed class HttpDoor(
             var routes = new CommandRoutes(checking, options, rooms, _streams);
             if (path is "commands" && SharedCalls.IsAskedFor(context))
             {
-                return _shared.ServeAsync(context, caller, new SharedCallRoutes(checking, routes, options, rooms, health, logger));
+                return _shared.ServeAsync(context, caller, new SharedCallRoutes(checking, routes, options, rooms, health, isNode, logger));
             }
 
             return path is "commands" or "transactions"

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Http;
+using Toystore.Calls;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Tasks;
@@ -10,6 +11,10 @@ namespace Toystore.Server.Http;
 internal sealed class KeyRoutes(IToystore store, HttpDoorOptions options, ValueMemoryPools rooms, TimeProvider time)
 {
     private const string Allow = "GET, HEAD, PUT, POST, DELETE";
+
+    private static readonly Problem MalformedUpdate = Problem.Invalid(
+        "The parameter 'update' is for the .NET client. If it is part of the key, write the question mark before it as %3F."
+    );
 
     private readonly TaggedWrites _tagged = new(store, time, options.Timeout);
 
@@ -23,9 +28,11 @@ internal sealed class KeyRoutes(IToystore store, HttpDoorOptions options, ValueM
             return Answer.Problem(context, Problem.MethodNotAllowed(Allow));
         }
 
+        string? update = null;
+        var updates = !reads && !deletes && Target.TryTake(ref target, UpdateCodec.Parameter, ref update) && update is not null;
         var allowed =
             reads ? Parameters.Read
-            : deletes ? Parameters.Delete
+            : deletes || updates ? Parameters.Delete
             : Parameters.Put;
         if (
             !RequestParameters.TryRead(context.Request.Headers, target.Query, allowed, out var parameters, out var problem)
@@ -45,6 +52,16 @@ internal sealed class KeyRoutes(IToystore store, HttpDoorOptions options, ValueM
         if (!parameters.TryWriteOptions(context.Request.Headers, out var write, out var condition, out problem))
         {
             return Answer.Problem(context, Problem.Invalid(problem));
+        }
+
+        if (condition is null && NumberedRequests.Of(context) is { } numbered)
+        {
+            write = (write ?? new()) with { Try = numbered };
+        }
+
+        if (updates)
+        {
+            return condition is null ? UpdateAsync(context, key, write ?? new()) : Answer.Problem(context, MalformedUpdate);
         }
 
         if (deletes)
@@ -122,6 +139,35 @@ internal sealed class KeyRoutes(IToystore store, HttpDoorOptions options, ValueM
                     : _tagged.WriteAsync(key, value, write!, condition)
             );
             await WriteAnswer.WriteAsync(context, outcome, value, write?.Policy == ConflictPolicy.LastWriteWins);
+        }
+        catch (OperationCanceledException)
+        {
+            await Answer.Problem(context, WriteAnswer.GivenUp);
+        }
+    }
+
+    private async ValueTask UpdateAsync(HttpContext context, Key key, WriteOptions write)
+    {
+        var bytesMax = UpdateCodec.SizeBound(options.ValueBytesMax);
+        if (RequestBody.IsTooLarge(context.Request, bytesMax))
+        {
+            await Answer.Problem(context, Problem.TooLarge(options.ValueBytesMax));
+            return;
+        }
+
+        var bytes = await RequestBody.BytesAsync(context, bytesMax);
+        using var place = await rooms.Writes.For(options.IsLocal(key)).TakeAsync(bytes, write.Timeout / 2, context.RequestAborted);
+        if (!place.IsThere || UpdateCodec.UpdateIn(await RequestBody.ReadAsync(context, bytesMax)) is not { } update)
+        {
+            await Answer.Problem(context, place.IsThere ? MalformedUpdate : Problem.NoRoomForBody);
+            return;
+        }
+
+        try
+        {
+            // The context of If-Match is in the precondition too, and an update replaces whatever it finds.
+            var outcome = await store.UpdateAsync(key, update, write with { Context = null }, CancellationToken.None);
+            await WriteAnswer.WriteAsync(context, outcome);
         }
         catch (OperationCanceledException)
         {

@@ -24,6 +24,7 @@ internal readonly record struct CallResult(SharedReply Reply, long ReadBytes = 0
 /// <param name="options">The options of the HTTP endpoint.</param>
 /// <param name="rooms">The memory for large values.</param>
 /// <param name="health">The node's health; null if the store is not a node.</param>
+/// <param name="isNode">False for an application's own store, which keeps no receipts.</param>
 /// <param name="logger">The logger.</param>
 internal sealed class SharedCallRoutes(
     IToystore store,
@@ -31,6 +32,7 @@ internal sealed class SharedCallRoutes(
     HttpDoorOptions options,
     ValueMemoryPools rooms,
     INodeHealth? health,
+    bool isNode,
     ILogger logger
 )
 {
@@ -38,15 +40,21 @@ internal sealed class SharedCallRoutes(
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<CallResult> RunAsync(SharedCall call, CancellationToken cancellationToken)
     {
+        var numbered = isNode ? call.Try : null;
         try
         {
             switch (call)
             {
+                case { Try.IsRepeat: true } when !isNode:
+                    return new(Failed(NumberedRequests.NotRepeatable));
                 case SharedCall.Read(var key, var read):
                     var (found, place) = await rooms.Reads.ReadAsync(store, key, read, cancellationToken);
                     return new(ReplyOf(found), BytesOf(found), place);
+                case SharedCall.Write(var key, null, { Update: { } update } write):
+                    var ofUpdate = write with { Context = null, Update = null, Try = numbered };
+                    return new(ReplyOf(await store.UpdateAsync(key, update, ofUpdate, CancellationToken.None), numbered));
                 case SharedCall.Write(var key, null, var write):
-                    return new(ReplyOf(await store.DeleteAsync(key, write, CancellationToken.None)));
+                    return new(ReplyOf(await store.DeleteAsync(key, write with { Try = numbered }, CancellationToken.None), numbered));
                 case SharedCall.Write(var key, { } value, var write):
                     if (
                         value.Bytes.Length > options.ValueBytesMax
@@ -56,13 +64,12 @@ internal sealed class SharedCallRoutes(
                         return CallResult.SendAlone;
                     }
 
-                    return new(
-                        ReplyOf(await store.PutAsync(key, value with { ContentEncoding = encoding }, write, CancellationToken.None))
-                    );
+                    var stored = value with { ContentEncoding = encoding };
+                    return new(ReplyOf(await store.PutAsync(key, stored, write with { Try = numbered }, CancellationToken.None), numbered));
                 default:
-                    var (outcome, readBytes, room) = await commands.RunAsync(RequestOf(call), cancellationToken);
+                    var (outcome, readBytes, room) = await commands.RunAsync(RequestOf(call) with { Try = numbered }, cancellationToken);
                     return CommandRoutes.ProblemOf(outcome) is { } failure
-                        ? new(Failed(failure), Room: room)
+                        ? new(Failed(failure, numbered: numbered), Room: room)
                         : new(new SharedReply.Succeeded(outcome), readBytes, room);
             }
         }
@@ -108,15 +115,16 @@ internal sealed class SharedCallRoutes(
             _ => Failed(Problem.Of(outcome), ReadAnswer.WithMarks(new HeaderDictionary(), outcome)),
         };
 
-    private SharedReply ReplyOf(WriteOutcome outcome) =>
+    private SharedReply ReplyOf(WriteOutcome outcome, CallTry? numbered) =>
         outcome is WriteOutcome.Done
             ? new SharedReply.Succeeded(outcome)
-            : Failed(Problem.Of(outcome), WriteAnswer.WithContextOfFailure(new HeaderDictionary(), outcome));
+            : Failed(Problem.Of(outcome), WriteAnswer.WithContextOfFailure(new HeaderDictionary(), outcome), numbered);
 
-    private SharedReply.Failed Failed(Problem problem, IHeaderDictionary? headers = null)
+    private SharedReply.Failed Failed(Problem problem, IHeaderDictionary? headers = null, CallTry? numbered = null)
     {
         headers ??= new HeaderDictionary();
         headers.RetryAfter = problem.RetryAfter;
+        headers[CallTry.Header] = numbered?.Mark;
         return new SharedReply.Failed(
             problem.Status,
             [.. headers.Select(static header => (header.Key, header.Value.ToString()))],

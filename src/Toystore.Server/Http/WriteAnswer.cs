@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
+using Toystore.Calls;
 
 namespace Toystore.Server.Http;
 
@@ -39,7 +40,15 @@ internal static class WriteAnswer
                 headers[HeaderName.StandIns] = done.StandIns.ToString(CultureInfo.InvariantCulture);
             }
 
-            return ValueTask.CompletedTask;
+            if (done.Update is not { } result)
+            {
+                return ValueTask.CompletedTask;
+            }
+
+            context.Response.StatusCode = StatusCodes.Status200OK;
+            context.Response.ContentType = "application/octet-stream";
+            headers.XContentTypeOptions = "nosniff"; // the value may look like a page
+            return Answer.Bytes(context, UpdateCodec.BodyOf(result));
         }
 
         WithContextOfFailure(headers, outcome);

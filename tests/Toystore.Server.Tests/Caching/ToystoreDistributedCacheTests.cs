@@ -303,6 +303,7 @@ public sealed class ToystoreDistributedCacheTests
             var log = new FakeLogger();
             var cache = new ToystoreDistributedCache(cluster[0], Options.Create(new ToystoreCacheOptions()), cluster.Time) { Logger = log };
             await cache.SetAsync("k", Bytes("v"), new() { SlidingExpiration = TimeSpan.FromMinutes(1) }, Cancel);
+            await cluster.PassAsync(2000); // until the copies have it
             cluster.Part(0);
             await cluster.PassAsync(20_000);
             await Assert.ThrowsAsync<ToystoreCacheException>(() => cache.RefreshAsync("k", Cancel));

@@ -39,6 +39,19 @@ public sealed class SharedConnectionTests : IAsyncLifetime
         Assert.Equal((0, 1), (alone.SharedConnections, sharing.SharedConnections));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_renewal_that_omits_the_value_does_not_fetch_it(bool shares)
+    {
+        using var client = new ToystoreHttpClient(Options() with { Token = GuardedServer.Token, AnswerBytesMax = 1000 });
+        await (shares ? ShareAsync(client) : Task.CompletedTask);
+        await client.PutAsync("a:large", new Value(new byte[5000]), null, Cancel);
+        var renewal = new Update.Expire(new DateTimeOffset(2100, 1, 1, 0, 0, 0, TimeSpan.Zero)) { OmitsValue = true };
+        var done = Assert.IsType<WriteOutcome.Done>(await client.UpdateAsync("a:large", renewal, null, Cancel));
+        Assert.Equal(new UpdateResult(IsChanged: true, Value: null, Length: 5000), done.Update);
+    }
+
     [Fact]
     public async Task A_refusal_names_the_key_and_a_rule_that_allows_it()
     {
@@ -126,8 +139,8 @@ public sealed class SharedConnectionTests : IAsyncLifetime
 
     [Fact]
     public void Any_bytes_are_a_call_that_is_written_the_same_way_again_or_none() =>
-        Gen.Int[0, 11]
-            .Select(static index => ((byte[])[0, 0, 0, 1, 1, 2, 3, 4, 5, 16, 97, 255])[index])
+        Gen.Int[0, 13]
+            .Select(static index => ((byte[])[0, 0, 0, 1, 1, 2, 3, 4, 5, 6, 7, 16, 97, 255])[index])
             .Array[0, 14]
             .Sample(
                 static bytes =>
@@ -227,6 +240,24 @@ public sealed class SharedConnectionTests : IAsyncLifetime
         );
         Note(await client.CreateTransaction().IfExists("a:n").Set("a:1", 17).CommitAsync(Cancel) is { IsCommitted: true });
         await GetAsync("a:1");
+        Update[] updates =
+        [
+            new Update.AddFraction(-0.25M),
+            new Update.Add(1),
+            new Update.Swap(new Value("9"u8.ToArray(), "text/x", expiry)),
+            new Update.Add(long.MaxValue),
+            new Update.Append("0"u8.ToArray()),
+            new Update.Overwrite(1, "1"u8.ToArray()),
+            new Update.Expire(null),
+            new Update.Swap(null),
+        ];
+        foreach (var update in updates)
+        {
+            var outcome = await client.UpdateAsync("a:1", update, null, Cancel);
+            Note(outcome is WriteOutcome.Done { Update: { } result } ? (result, result.Value?.ContentType) : outcome);
+        }
+
+        Note(await client.UpdateAsync("denied", updates[0], null, Cancel));
         return all;
 
         async Task PutAsync(Key key, Value value, WriteOptions? options) => Note(await client.PutAsync(key, value, options, Cancel));

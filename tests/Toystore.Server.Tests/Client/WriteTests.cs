@@ -11,6 +11,8 @@ public sealed class WriteTests
         new DateTimeOffset(2030, 1, 2, 3, 4, 5, 678, TimeSpan.Zero)
     );
 
+    private static readonly WriteOptions OfQuorum = new() { W = 2 }; // such a write has no number
+
     [Fact]
     public async Task Write_options_are_sent_as_headers()
     {
@@ -123,7 +125,7 @@ public sealed class WriteTests
     {
         await using var node = await ScriptedNode.StartWithProblemAsync(504, "unknown", ",\"needed\":2,\"got\":1");
         using var client = Client(node.Address);
-        Assert.Equal(new WriteOutcome.Unknown(2, 1, "Because."), await client.PutAsync("k", Hello, cancellationToken: Token));
+        Assert.Equal(new WriteOutcome.Unknown(2, 1, "Because."), await client.PutAsync("k", Hello, OfQuorum, Token));
     }
 
     [Theory]
@@ -137,7 +139,8 @@ public sealed class WriteTests
     {
         await using var node = await ScriptedNode.StartAsync(status, "<h1>proxy</h1>", ("Location", "/elsewhere"));
         using var client = Client(node.Address);
-        Assert.IsType<WriteOutcome.Unknown>(await client.PutAsync("k", Hello, cancellationToken: Token));
+        Assert.IsType<WriteOutcome.Unknown>(await client.PutAsync("k", Hello, OfQuorum, Token));
+        Assert.IsType<WriteOutcome.Unknown>(await client.PutAsync("k", Hello, new() { Timeout = TimeSpan.FromMilliseconds(100) }, Token));
     }
 
     // The web server answers this itself, without a body.
@@ -153,15 +156,37 @@ public sealed class WriteTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_write_whose_connection_breaks_is_unknown_and_not_sent_again(bool delete)
+    public async Task A_quorum_write_whose_connection_breaks_is_unknown_and_not_sent_again(bool delete)
     {
         using var broken = new BrokenNode();
         await using var node = await ScriptedNode.StartAsync(204, "", ("Toystore-Context", "c"));
         using var client = Client(broken.Address, node.Address);
         Assert.IsType<WriteOutcome.Unknown>(
-            delete ? await client.DeleteAsync("k", cancellationToken: Token) : await client.PutAsync("k", Hello, cancellationToken: Token)
+            delete ? await client.DeleteAsync("k", OfQuorum, Token) : await client.PutAsync("k", Hello, OfQuorum, Token)
         );
         Assert.Equal((1, 0), (broken.Requests, node.Asked.Count));
+    }
+
+    [Fact]
+    public async Task A_repeat_has_the_number_of_the_first_try_and_a_parameter_that_other_servers_refuse()
+    {
+        await using var broken = await ScriptedNode.StartAsync(502, "<h1>proxy</h1>");
+        await using var node = await ScriptedNode.StartAsync(204, "", ("Toystore-Context", "c"));
+        using var client = Client(broken.Address, node.Address);
+        Assert.IsType<WriteOutcome.Done>(await client.PutAsync("k", Hello, cancellationToken: Token));
+        var repeat = node.Asked.Single(static request => request.Method == "POST");
+        Assert.Equal(("/v1/keys/k?repeat=true", broken.Asked[0].Headers["Toystore-Call"]), (repeat.Target, repeat.Headers["Toystore-Call"]));
+    }
+
+    [Theory]
+    [InlineData("settled", typeof(WriteOutcome.PreconditionFailed))]
+    [InlineData("", typeof(WriteOutcome.Unknown))]
+    public async Task The_failure_of_a_repeat_counts_only_if_it_is_settled(string mark, Type outcome)
+    {
+        using var broken = new BrokenNode();
+        await using var node = await ScriptedNode.StartWithProblemAsync(412, "precondition-failed", "", ("Toystore-Call", mark));
+        using var client = Client(broken.Address, node.Address);
+        Assert.IsType(outcome, await client.PutAsync("k", Hello, new() { Precondition = new Precondition.Absent() }, Token));
     }
 
     // It is being stopped, as a rule. The owner of a key is asked first each time, so whoever sends a write once more would meet it again.
@@ -184,7 +209,7 @@ public sealed class WriteTests
                 AvoidFor = TimeSpan.FromHours(1),
             }
         );
-        Assert.IsType<WriteOutcome.Unknown>(await client.PutAsync("k", Hello, cancellationToken: Token));
+        Assert.IsType<WriteOutcome.Unknown>(await client.PutAsync("k", Hello, OfQuorum, Token));
         for (var i = 0; i < 4; i++)
         {
             Assert.IsType<WriteOutcome.Done>(await client.PutAsync("k", Hello, cancellationToken: Token));
@@ -208,7 +233,7 @@ public sealed class WriteTests
         });
         using var client = Client(node.Address);
         await client.GetAsync("k", cancellationToken: Token);
-        Assert.IsType<WriteOutcome.Unknown>(await client.DeleteAsync("k", cancellationToken: Token));
+        Assert.IsType<WriteOutcome.Unknown>(await client.DeleteAsync("k", OfQuorum, Token));
         Assert.Equal(1, deletes);
     }
 

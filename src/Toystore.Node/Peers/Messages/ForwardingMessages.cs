@@ -40,7 +40,7 @@ internal abstract partial record PeerRequest
             Key.Length
             + OutcomeCodec.SizeBound(Options)
             + (Value is { } value ? OutcomeCodec.SizeBound(value) : 0)
-            + (Options.Update is { } update ? UpdateCodec.SizeBound(update) : 0);
+            + (Options.Update is { } update ? Calls.UpdateCodec.SizeBound(Calls.UpdateCodec.PayloadOf(update).Length) : 0);
 
         internal override string SpanName => "coordinate.write";
 
@@ -53,7 +53,7 @@ internal abstract partial record PeerRequest
             to.Bool(Options.Update is not null);
             if (Options.Update is { } update)
             {
-                UpdateCodec.Write(to, update);
+                Calls.UpdateCodec.Write(new ByteWriter(to), update);
             }
         }
 
@@ -63,7 +63,7 @@ internal abstract partial record PeerRequest
             var options = OutcomeCodec.WriteOptions(ref from);
             var value = OutcomeCodec.OptionalValue(ref from);
             var fallsBack = from.Bool();
-            return new CoordinateWrite(key, value, from.Bool() ? options with { Update = UpdateCodec.Read(ref from) } : options)
+            return new CoordinateWrite(key, value, from.Bool() ? options with { Update = Calls.UpdateCodec.Read(ref from) } : options)
             {
                 FallsBack = fallsBack,
             };

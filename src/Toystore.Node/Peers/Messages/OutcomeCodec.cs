@@ -269,7 +269,7 @@ internal static class OutcomeCodec
                 to.Bool(done.Update is not null);
                 if (done.Update is { } result)
                 {
-                    UpdateCodec.Write(to, result);
+                    Calls.UpdateCodec.Write(new ByteWriter(to), result);
                 }
 
                 break;
@@ -315,7 +315,7 @@ internal static class OutcomeCodec
                 return new Toystore.WriteOutcome.Done(Context(ref from), from.I32(), (WriteDurability)from.U8((int)WriteDurability.Os))
                 {
                     StandIns = from.U8(),
-                    Update = from.Bool() ? UpdateCodec.Result(ref from) : null,
+                    Update = from.Bool() ? Calls.UpdateCodec.ReadResult(ref from) : null,
                 };
             case PreconditionFailed:
                 return new Toystore.WriteOutcome.PreconditionFailed(OptionalContext(ref from));

@@ -27,6 +27,9 @@ internal static class ClientOracle
             FakeOutcome.Stale => "A read is stale that a majority would have answered",
             FakeOutcome.Done when call.Runs == 0 => "A call is done that never ran",
             FakeOutcome.Done => IsLate(call, outage.Until) ? "The client added too much time" : null,
+            FakeOutcome.Unknown when MayGoElsewhere(call) && outage == default && !call.WasRefusedByCluster =>
+                "A numbered write is unknown that the cluster would have served",
+            FakeOutcome.Unknown when MayGoElsewhere(call) => null,
             FakeOutcome.Unknown when call.WasSentIntoSilence => "A write was sent to a node that was silent",
             FakeOutcome.Unknown => call.Connection?.FaultedAt >= call.Began ? null : "A write is unknown without a fault",
             _ when call.WasRefusedByCluster || call.Kind == FakeCallKind.Impossible => null,
@@ -39,17 +42,19 @@ internal static class ClientOracle
     {
         var hangs = world.Hangs.Where(hang => hang.Nodes.Contains(call.Connection?.Node!));
         var isHeld = hangs.Any(hang => Earlier(call.Ended, hang.Until) - Later(call.Began, hang.From) > AddedMax);
-        return call.Kind is FakeCallKind.Repeatable or FakeCallKind.Wait && isHeld ? "A repeatable call waited for a hung node" : null;
+        return call.Kind is FakeCallKind.Script or FakeCallKind.Wait && isHeld ? "A call of a queue waited for a hung node" : null;
 
         static TimeSpan Earlier(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
         static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;
     }
 
-    // A write that has reached a node before that hung has to wait for it.
+    private static bool MayGoElsewhere(FakeCall call) => call is { Kind: FakeCallKind.Read } or { IsNumbered: true, WasToldToMerge: false };
+
+    // A write without a number that has reached a node before that hung has to wait for it.
     private static bool IsLate(FakeCall call, TimeSpan outageEnd)
     {
-        var heldUntil = call.Kind == FakeCallKind.Read ? default : call.Connection!.FaultedAt.GetValueOrDefault();
+        var heldUntil = MayGoElsewhere(call) ? default : call.Connection!.FaultedAt.GetValueOrDefault();
         var isHeld = heldUntil >= call.Began && heldUntil <= call.Ended && !call.WasSentIntoSilence;
         var couldBegin = call.Began > outageEnd ? call.Began : outageEnd;
         return !isHeld && call.Ended - couldBegin > call.ClusterTime + call.LostTime + AddedMax;

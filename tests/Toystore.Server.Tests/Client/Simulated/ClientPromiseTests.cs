@@ -13,6 +13,7 @@ public sealed class ClientPromiseTests
         FakeCallKind.Increment,
         FakeCallKind.LargeWrite,
         FakeCallKind.Publish,
+        FakeCallKind.QuorumWrite,
     ];
 
     public static TheoryData<Layout, Fault> EachFault =>
@@ -88,7 +89,7 @@ public sealed class ClientPromiseTests
 
             if (hasQueues)
             {
-                world.StartCallers(1, TimeSpan.FromMilliseconds(50), FakeCallKind.Repeatable);
+                world.StartCallers(1, TimeSpan.FromMilliseconds(50), FakeCallKind.Script);
                 world.StartCallers(world.Chance.Pick([1, 20]), TimeSpan.FromMilliseconds(50), FakeCallKind.Wait);
             }
 

@@ -132,7 +132,7 @@ internal sealed class ClientWorld
             {
                 FakeCallKind.Read => await Client.GetAsync(call.Name),
                 FakeCallKind.Increment => await Client.ExecuteAsync(KeyCommand.Of("INCR", call.Name)),
-                FakeCallKind.Repeatable => await Client.RunAsync(new([ToystoreCommand.Of("INCR", call.Name)]) { IsRepeatable = true }),
+                FakeCallKind.Script => await Client.RunAsync(new([ToystoreCommand.Of("INCR", call.Name)])),
                 FakeCallKind.Wait => await Client.ExecuteAsync(KeyCommand.Of("BLMOVE", call.Name, call.Name, "LEFT", "LEFT", 5)),
                 FakeCallKind.Publish => await Client.PublishAsync(call.Name, Large.AsMemory(0, 1)),
                 FakeCallKind.LargeWrite => await Client.PutAsync(call.Name, new Value(Large)),

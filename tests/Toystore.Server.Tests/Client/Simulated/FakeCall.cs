@@ -13,8 +13,11 @@ internal enum FakeCallKind
     /// <summary>A write that every node refuses, like one with W = 3 while an owner is down.</summary>
     Impossible,
 
-    /// <summary>A write that its caller repeats if the outcome is unknown, like a script of a work queue.</summary>
-    Repeatable,
+    /// <summary>A write that names several keys, like a script of a work queue.</summary>
+    Script,
+
+    /// <summary>A write that does not go through the log, like one to a key with siblings. Only the nodes know that.</summary>
+    QuorumWrite,
 
     /// <summary>The wait of an idle queue, which takes seconds.</summary>
     Wait,
@@ -33,6 +36,12 @@ internal enum FakeOutcome
 /// <summary>A call with a name of its own, and all that has happened to it.</summary>
 internal sealed record FakeCall(string Name, FakeCallKind Kind, TimeSpan Began, TimeSpan UsualTime)
 {
+    /// <summary>True for a write whose tries the leader tells apart.</summary>
+    public bool IsNumbered => Kind is FakeCallKind.Write or FakeCallKind.LargeWrite or FakeCallKind.Increment or FakeCallKind.Script;
+
+    /// <summary>True once a node has asked for it without its number.</summary>
+    public bool WasToldToMerge { get; set; }
+
     public TimeSpan Ended { get; set; }
 
     public FakeOutcome Outcome { get; set; }

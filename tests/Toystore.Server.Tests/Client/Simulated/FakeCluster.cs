@@ -26,6 +26,8 @@ internal sealed class FakeCluster(EventLoop loop)
 
     public Dictionary<string, FakeCall> Calls { get; } = [];
 
+    public FakeReceipts Receipts => field ??= new FakeReceipts(this);
+
     public Load Load { get; set; }
 
     /// <summary>True if values are so large that nodes send them on no shared connection.</summary>

@@ -52,9 +52,9 @@ internal sealed class FakeConnection(FakeNetwork network, string address, FakeNo
     }
 
     /// <summary>Sends something to the node. <paramref name="arrive"/> runs when the node gets to it, if it ever does.</summary>
-    public void ToNode(string? call, Action arrive)
+    public void ToNode(string? call, bool isRepeat, Action arrive)
     {
-        network.NoteSent(this, call);
+        network.NoteSent(this, call, isRepeat);
         Carry(arrive);
     }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using Toystore.Calls;
 
 namespace Toystore.Tests.Client.Simulated;
 
@@ -61,8 +62,10 @@ internal sealed class FakeHandler(FakeNetwork network) : HttpMessageHandler
     {
         var arrived = new TaskCompletionSource<HttpResponseMessage>();
         var target = request.RequestUri!.PathAndQuery;
+        var isRepeat = target.Contains(CallTry.RepeatParameter, StringComparison.Ordinal);
+        var numbered = request.Headers.TryGetValues(CallTry.Header, out var number) ? CallTry.Parse(number.Single(), isRepeat) : null;
         connection.Broke += Fail;
-        connection.ToNode(FakeNode.KeyOf(target, body), () => _ = AnswerAsync());
+        connection.ToNode(FakeNode.KeyOf(target, body), isRepeat, () => _ = AnswerAsync());
         await Task.WhenAny(arrived.Task, givenUp);
         connection.Broke -= Fail;
         return arrived.Task.IsCompleted ? await arrived.Task : throw new OperationCanceledException();
@@ -73,7 +76,9 @@ internal sealed class FakeHandler(FakeNetwork network) : HttpMessageHandler
         {
             connection.Running++;
             var response =
-                request.Headers.Upgrade.Count > 0 ? Upgrade(connection) : await connection.Node.AnswerAsync(request.Method, target, body);
+                request.Headers.Upgrade.Count > 0
+                    ? Upgrade(connection)
+                    : await connection.Node.AnswerAsync(request.Method, target, body, numbered);
             connection.ToClient(() =>
             {
                 connection.Running--;

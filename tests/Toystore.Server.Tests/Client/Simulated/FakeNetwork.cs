@@ -59,10 +59,12 @@ internal sealed class FakeNetwork(FakeCluster cluster, Chance chance)
 
     public List<FakeConnection> To(FakeNode node) => Connections.FindAll(connection => connection.Node == node && !connection.IsClosed);
 
-    public void NoteSent(FakeConnection connection, string? name)
+    public void NoteSent(FakeConnection connection, string? name, bool isRepeat)
     {
         _unansweredSince.TryAdd(connection.Address, cluster.Now);
-        if (name is not null)
+
+        // The repeat of a write that does not go through the log is only refused.
+        if (name is not null && (!isRepeat || cluster.Calls[name].IsNumbered))
         {
             cluster.Calls[name].Connection = connection;
             cluster.Calls[name].WasSentIntoSilence = cluster.Now - _unansweredSince[connection.Address] > SilenceMax;

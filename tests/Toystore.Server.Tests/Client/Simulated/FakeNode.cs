@@ -49,16 +49,18 @@ internal sealed class FakeNode(FakeCluster cluster, string id, string host)
     /// <summary>The ring that a node was left with when it retired.</summary>
     public RingStatus? LastRing { get; set; }
 
-    public async Task<HttpResponseMessage> AnswerAsync(HttpMethod method, string target, byte[] body)
+    public async Task<HttpResponseMessage> AnswerAsync(HttpMethod method, string target, byte[] body, CallTry? numbered)
     {
-        var response = await RouteAsync(method, target.Split('?')[0], body);
+        var response = await RouteAsync(method, target.Split('?')[0], body, numbered);
+        response.Headers.TryAddWithoutValidation(CallTry.Header, numbered?.Mark);
         response.Headers.ConnectionClose = Phase == NodePhase.Draining ? true : null;
         return response;
     }
 
     public async Task<SharedReply> AnswerAsync(SharedCall call) =>
         call is SharedCall.Read && cluster.SendsReadsAlone ? new SharedReply.SendAlone()
-        : await RunAsync(KeyOf(call)) is { } refusal ? new SharedReply.Failed(refusal.Status, [], refusal.Body)
+        : await RunAsync(KeyOf(call), call.Try) is { } refusal
+            ? new SharedReply.Failed(refusal.Status, [(CallTry.Header, call.Try?.Mark ?? "")], refusal.Body)
         : new SharedReply.Succeeded(
             call switch
             {
@@ -92,7 +94,7 @@ internal sealed class FakeNode(FakeCluster cluster, string id, string host)
     private static string? KeyOf(JsonElement command) =>
         (command.TryGetProperty("key", out var key) ? key : command.GetProperty("arguments")[0]).GetString();
 
-    private async Task<HttpResponseMessage> RouteAsync(HttpMethod method, string target, byte[] body)
+    private async Task<HttpResponseMessage> RouteAsync(HttpMethod method, string target, byte[] body, CallTry? numbered)
     {
         switch (target)
         {
@@ -109,7 +111,7 @@ internal sealed class FakeNode(FakeCluster cluster, string id, string host)
         }
 
         var isOnKey = target.StartsWith("/v1/keys/", StringComparison.Ordinal);
-        if (await RunAsync(KeyOf(target, body)!) is { } refusal)
+        if (await RunAsync(KeyOf(target, body)!, numbered) is { } refusal)
         {
             return Respond(refusal.Status, "application/problem+json", refusal.Body);
         }
@@ -130,7 +132,7 @@ internal sealed class FakeNode(FakeCluster cluster, string id, string host)
         cluster.ServesStaleReads && cluster.Calls[name].Kind == FakeCallKind.Read && !cluster.ReachesMajority(this, name);
 
     // Returns the refusal; null if the call was done.
-    private async Task<(int Status, byte[] Body)?> RunAsync(string name)
+    private async Task<(int Status, byte[] Body)?> RunAsync(string name, CallTry? numbered)
     {
         var call = cluster.Calls[name];
         cluster.NoteArrival();
@@ -146,13 +148,31 @@ internal sealed class FakeNode(FakeCluster cluster, string id, string host)
         }
 
         var lacksMajority = call.Kind != FakeCallKind.Publish && !cluster.ReachesMajority(this, name);
-        if (call.Kind == FakeCallKind.Impossible || (lacksMajority && !IsStale(name)))
+        var merges = lacksMajority && call.Kind == FakeCallKind.Write;
+        if (call.Kind == FakeCallKind.Impossible || (lacksMajority && !IsStale(name) && !(merges && numbered is null)))
         {
             call.QuorumRefusals++;
+            call.WasToldToMerge |= merges;
+            numbered?.Mark = merges ? CallTry.Unnumbered : null;
             return Refusal(503, "unavailable");
         }
 
-        call.Runs++;
+        if (numbered is { IsRepeat: true } && !call.IsNumbered)
+        {
+            return Refusal(400, "invalid");
+        }
+
+        if (numbered is not null && cluster.Receipts.RefusalOf(numbered) is { } mark)
+        {
+            numbered.Mark = mark;
+            return Refusal(503, "unavailable");
+        }
+
+        if (numbered is null || !call.IsNumbered || cluster.Receipts.TryAdmit(numbered))
+        {
+            call.Runs++;
+        }
+
         var time = cluster.Load == Load.Slow ? TimeSpan.FromSeconds(1.7) : call.UsualTime;
         if (time > call.ClusterTime)
         {

@@ -80,13 +80,13 @@ public sealed class RoutingTests
     }
 
     [Fact]
-    public void A_repeatable_call_waits_for_a_hung_node_if_there_is_no_other()
+    public void A_numbered_write_waits_for_a_hung_node_if_there_is_no_other()
     {
         var world = new ClientWorld(Seed, Layout.Name);
         world.Run(async () =>
         {
             world.Cluster.Members[0].Phase = NodePhase.Hung;
-            var call = world.CallAsync(FakeCallKind.Repeatable);
+            var call = world.CallAsync(FakeCallKind.Script);
             await world.PassAsync(3);
             world.Cluster.Members[0].Phase = NodePhase.Up;
             world.Network.Wake();

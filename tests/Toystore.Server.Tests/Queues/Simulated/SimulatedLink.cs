@@ -5,8 +5,8 @@ using Toystore.Simulation.Scheduling;
 namespace Toystore.Tests.Queues.Simulated;
 
 /// <summary>
-/// A host's connection to the store. Calls take a few milliseconds. Now and then a reply is lost, or the node hangs: the client then gives
-/// its calls up as <c>ClientOracle</c> demands, and the node runs them when it wakes.
+/// A host's connection to the store. Calls take a few milliseconds. Now and then a reply is lost, or the node hangs: its calls then end as
+/// unknown, as they may without a majority, and the node runs them when it wakes.
 /// </summary>
 internal sealed class SimulatedLink(DeployWorld world, Life life, Chance chance) : DelegatingToystore(world.Store), IHasClock
 {
@@ -23,7 +23,7 @@ internal sealed class SimulatedLink(DeployWorld world, Life life, Chance chance)
         if (Hangs(0.01))
         {
             _ = RunLateAsync(request);
-            await Task.Delay(request.IsRepeatable ? Silence : ClientTimeout, Clock, CancellationToken.None);
+            await Task.Delay(request.IsTransaction ? ClientTimeout : Silence, Clock, CancellationToken.None);
             return Unanswered;
         }
 
