@@ -29,10 +29,10 @@ internal sealed class ObjectUpdate<T>(
     private readonly ReadOptions _read = readOptions?.Policy is null or ConflictPolicy.Siblings
         ? (readOptions ?? new()) with
         {
-            Policy = ConflictPolicy.Siblings,
+            Policy = merge is null ? ConflictPolicy.LastWriteWins : ConflictPolicy.Siblings,
             Sloppy = readOptions?.Sloppy ?? merge is not null,
         }
-        : throw new ArgumentException("An update reads all concurrent values: leave out Policy.", nameof(readOptions));
+        : throw new ArgumentException("An update chooses the Policy of its read itself: leave it out.", nameof(readOptions));
 
     private readonly WriteOptions _write = writeOptions
         is null
@@ -87,7 +87,11 @@ internal sealed class ObjectUpdate<T>(
             if ((hasQuorum && !isLocal) || merge is null)
             {
                 Precondition unchanged = values.Count == 0 ? new Precondition.Absent() : new Precondition.Unchanged(context!.Value);
-                (outcome, mayBeDone) = await PutAsync(value, options with { Precondition = unchanged }, cancellationToken);
+
+                // A value that a later delete hides was not read, so it must not fail the condition.
+                var policy = merge is null && values.Count == 0 ? ConflictPolicy.LastWriteWins : options.Policy;
+                var conditional = options with { Precondition = unchanged, Policy = policy };
+                (outcome, mayBeDone) = await PutAsync(value, conditional, cancellationToken);
 
                 // After an unknown outcome, starting again could apply the change twice.
                 var isContended = outcome is WriteOutcome.PreconditionFailed or WriteOutcome.NotDone { Reason: NotDoneReason.Overloaded };
@@ -129,7 +133,7 @@ internal sealed class ObjectUpdate<T>(
     private Value ValueOf(ObjectChange<T> change, IReadOnlyList<Value> values)
     {
         var value = _format.ToValue(change.Value!);
-        var read = (merge is null ? values.TakeLast(1) : values).Select(static each => each.Bytes);
+        var read = values.Select(static each => each.Bytes);
         return value with { Bytes = _format.WithNewerMembers(key, value.Bytes, read), ExpiresAt = ExpiryOf(change, values) };
     }
 

@@ -184,9 +184,6 @@ internal sealed class ClusterSnapshot
     /// <summary>True from the raise until the log has taken over what the ballots have left. No client is served meanwhile.</summary>
     public bool IsInheriting => Electorate is { IsOpen: false };
 
-    /// <summary>True if commands of several keys are atomic, and a connection's commands ordered, across slots.</summary>
-    public bool OrdersAllSlots => Topology.Settings.Order == CommandOrder.All || HasLog;
-
     /// <summary>True if Redis clients get neither fallbacks nor stale reads. Local keys have no order that this could protect.</summary>
     public bool RefusesWithoutMajority => Topology.Settings.WithoutMajority == WithoutMajority.Refuse && View != OwnerView.Local;
 

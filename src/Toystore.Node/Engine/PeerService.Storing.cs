@@ -18,7 +18,10 @@ internal sealed partial class PeerService
 
     // Step 7 of a PUT (quorum-requests.md): another owner merges the write into its copy.
     private ValueTask<PeerReply> StoreAsync(PeerRequest.Store write, ulong since) =>
-        ReplyToAsync(write, copies.Replica.MergeAsync(write.Key, write.Container, write.Durability, write.Completes, ArrivalOf(write, since)));
+        ReplyToAsync(
+            write,
+            copies.Replica.MergeAsync(write.Key, write.Container, write.Durability, write.Completes, ArrivalOf(write, since))
+        );
 
     private async ValueTask<PeerReply> StoreAsync(
         ClusterSnapshot snapshot,

@@ -79,7 +79,7 @@ internal sealed class PipelinedGets(ToystoreNode node, RequestObserver observer,
     }
 
     /// <summary>
-    /// Writes and records the replies up to the first key that the leader has left unread. The later values must not be used: they are older
+    /// Writes and records the replies up to the first key that was left unread. The later values must not be used: they are older
     /// than the one that this key will show. <paramref name="nextSince"/>: the timestamp from which the replies were next.
     /// </summary>
     public void Answer(ReplyOutput output, RequestRecorder recorder, long nextSince)

@@ -68,7 +68,7 @@ internal sealed class ReplyLoop(
     }
 
     /// <summary>
-    /// Answers <c>GET</c>s that no other reply comes before. They need not pass the queue, which is the rule for a client that waits for each
+    /// Answers <c>GET</c>s that no other reply comes before. They skip the queue, which is the rule for a client that waits for each
     /// reply.
     /// </summary>
     public void AnswerFirst(PipelinedGets gets)

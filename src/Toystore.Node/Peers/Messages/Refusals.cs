@@ -18,7 +18,7 @@ internal static class Refusals
 
     /// <summary>The refusal of an atomic operation for which no node could win a ballot in time, although enough owners are up.</summary>
     public static readonly WriteOutcome.NotDone NoLeader = Transient(
-        "The leader of the key's slot is changing; nothing was done.",
+        "The log's leader is changing; nothing was done.",
         RefusalCode.NoLeader
     );
 

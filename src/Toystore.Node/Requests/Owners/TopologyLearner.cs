@@ -21,7 +21,7 @@ internal sealed class TopologyLearner(CurrentCluster current, TimerWheel wheel)
             ? LearnAsync(newer, deadline)
             : default;
 
-    /// <summary>Waits for the topology in which one of some keys is local, as another node says. False if it does not come in time.</summary>
+    /// <summary>Waits for the topology in which one of some keys is local. False if it does not come in time.</summary>
     public async ValueTask<bool> LearnLocalAsync(NodeId? from, Key[] keys, Deadline deadline)
     {
         var now = current.Now;

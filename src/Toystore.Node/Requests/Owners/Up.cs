@@ -5,7 +5,7 @@ namespace Toystore.Node.Requests;
 /// <summary>The meanings of "a peer is up", from the strictest to the most lenient.</summary>
 internal enum Up : byte
 {
-    /// <summary>The peer has a connection, and answers. A batch takes no chances, since it would hold up all its requests.</summary>
+    /// <summary>The peer has a connection, and answers.</summary>
     Connected,
 
     /// <summary>Nothing speaks against the peer, although it may not have been asked yet.</summary>

@@ -174,7 +174,6 @@ internal sealed partial class QuorumReadCall : AnswerSignal
         var isLeftOut = _self < 0 && _cluster.PositionToRead(_slot) >= 0;
         return reading with
         {
-            IsBehindOwn = isLeftOut,
             LacksOwnCopy = isLeftOut || (_self >= 0 && !_fold.HasContainerOf(_self) && !_fold.IsUnknowing(_self)),
         };
     }

@@ -36,11 +36,6 @@ internal readonly record struct QuorumReading(Container? Container, int Answers,
     /// <summary>The merged content of owners that differ, if a disk that is full or read-only has refused it; null otherwise.</summary>
     public Container? Refused { get; init; }
 
-    /// <summary>
-    /// True if this node was left out because it holds more than the others. No atomic operation can build on such a read.
-    /// </summary>
-    public bool IsBehindOwn { get; init; }
-
     /// <summary>True if this node is an owner, and the others have decided without its copy, which may hold more.</summary>
     public bool LacksOwnCopy { get; init; }
 

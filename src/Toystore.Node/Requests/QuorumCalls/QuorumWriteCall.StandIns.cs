@@ -81,7 +81,7 @@ internal sealed partial class QuorumWriteCall
                     case PeerReply.StaleEpoch(var theirs) when Newer.Of(_cluster, standIn, theirs) is { IsThere: true } newer:
                         AddStandIn(owner, StoreWrite.Full, $"the stand-in {standIn} is already at topology {theirs}");
                         _newer = newer;
-                        standIn = GoesOn ? default : NextStandIn();
+                        standIn = default;
                         break;
                     default:
                         AddStandIn(owner, StoreWrite.Full, $"the stand-in {standIn} refused the write");

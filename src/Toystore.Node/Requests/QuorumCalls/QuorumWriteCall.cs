@@ -64,12 +64,6 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
         _fold = needed.Begin();
     }
 
-    /// <summary>
-    /// True if the write can go on under a newer topology: the wait then ends as soon as a member shows one. Otherwise it lasts until the
-    /// other members have answered.
-    /// </summary>
-    public bool GoesOn { get; init; } = true;
-
     /// <summary>Counts an owner that holds the container already.</summary>
     public void Holds(int owner)
     {
@@ -202,7 +196,7 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
             _isDecided = true;
 
             // A write that is retried under a newer topology deals with missed owners in that retry.
-            _keepsMissedCopies = writing.State != WriteState.NotDone && (state == WriteState.Done || !GoesOn || !_newer.IsThere);
+            _keepsMissedCopies = writing.State != WriteState.NotDone && (state == WriteState.Done || !_newer.IsThere);
             missed = _missed;
         }
 
@@ -234,7 +228,7 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
         lock (_lock)
         {
             var state = _fold.State;
-            return (_expired || (GoesOn && _newer.IsThere)) && state == WriteState.Pending ? WriteState.Unknown : state;
+            return (_expired || _newer.IsThere) && state == WriteState.Pending ? WriteState.Unknown : state;
         }
     }
 

@@ -29,9 +29,16 @@ public sealed class BusyNodeTests
             await client.SendAsync(string.Concat(keys.Select(key => request.Replace("#", $"{key}", StringComparison.Ordinal) + "\r\n")));
         }
 
-        await RedisServer.UntilAsync("a pipeline is paused", () => Task.FromResult(pipelines.Pauses > 0));
-        Assert.Equal("+PONG", await other.AskAsync("PING"));
-        store.ReleaseWrites();
+        try
+        {
+            await RedisServer.UntilAsync("a pipeline is paused", () => Task.FromResult(pipelines.Pauses > 0));
+            Assert.Equal("+PONG", await other.AskAsync("PING"));
+        }
+        finally
+        {
+            store.ReleaseWrites(); // or the clients cannot be disposed of
+        }
+
         foreach (var client in clients)
         {
             for (var count = 0; count < Requests; count++)

@@ -11,13 +11,14 @@ public sealed class PipelineTests
     private readonly RespServer _server = new();
 
     [Theory]
+    [InlineData("GET k", "GET k")]
     [InlineData("GET k", "SET k 2")]
     [InlineData("GET k", "MSETNX a 1 k 2")]
     [InlineData("STRLEN k", "RENAME a k")]
     [InlineData("SET k 1", "GET k")]
     [InlineData("SET k 1", "SET k 2")]
     [InlineData("INCR k", "INCR k")]
-    public async Task A_request_waits_for_an_earlier_one_on_the_same_key_if_either_writes(string first, string second)
+    public async Task A_quorum_request_waits_for_an_earlier_one_on_the_same_key(string first, string second)
     {
         await using var client = _server.Connect();
         using (_server.Store.HoldNext())
@@ -64,12 +65,12 @@ public sealed class PipelineTests
     }
 
     [Fact]
-    public async Task Reads_of_the_same_key_are_under_way_together()
+    public async Task Reads_of_different_keys_are_under_way_together()
     {
         await using var client = _server.Connect();
         using var hold = _server.Store.HoldNext();
-        await client.SendAsync("GET k\r\nGET k\r\n");
-        Assert.Equal(["get k", "get k"], _server.Store.TakeBegun());
+        await client.SendAsync("GET k\r\nGET l\r\n");
+        Assert.Equal(["get k", "get l"], _server.Store.TakeBegun());
     }
 
     [Fact]

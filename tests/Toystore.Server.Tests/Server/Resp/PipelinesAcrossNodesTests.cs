@@ -8,7 +8,7 @@ using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Server.Resp;
 
-/// <summary>A writer pipelines <c>SET data n</c> and <c>SET flag n</c>. A reader at another node must never find data behind flag.</summary>
+/// <summary>A writer pipelines <c>SET data n</c> and <c>SET flag n</c>. A reader elsewhere must never find data behind flag.</summary>
 public sealed class PipelinesAcrossNodesTests : IAsyncLifetime
 {
     private const int Pairs = 16;

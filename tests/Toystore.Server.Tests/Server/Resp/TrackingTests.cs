@@ -148,16 +148,11 @@ public sealed class TrackingTests : SingleNodeTests
     [Fact]
     public async Task Noloop_leaves_out_writes_that_wait_behind_an_unread_reply()
     {
-        // Only by slot does the push run ahead of the unread reply, and so show that the writes before it have begun.
-        Assert.True((await Node.ChangeAsync(new ChangeOrder([new("set") { Setting = "order", Value = "slot" }]), Cancel)).Done);
         await using var client = Server.Connect(unreadBytesMax: 1000);
         await AskAsync(client, "SETRANGE large 200000 x; HELLO 3; CLIENT TRACKING ON NOLOOP; GET n");
         await client.SendAsync("GET large\r\n");
         await client.ArrivalAsync();
         await client.SendAsync("SET n 1\r\nSET n 2\r\nSET n 3\r\nLPUSH taken all\r\n");
-        await using var observer = Server.Connect();
-        Assert.Equal("[taken all]", await observer.AskAsync("BLPOP taken 0"));
-
         await client.ReplyAsync();
         Assert.Equal("+OK; +OK; +OK; :1; +PONG", await PipeAsync(client, "PING", 5));
         Assert.Equal("", await AllPushesAsync(client));

@@ -31,6 +31,7 @@ public sealed class TransactionTests : SingleNodeTests
     {
         var stale = new InMemoryToystore();
         await using var client = new RespServer(store: stale, node: Node, time: TimeProvider.System).Connect();
+        Assert.Equal("+OK", await client.AskAsync("TOY.CONSISTENCY 1 0"));
         Assert.Equal(":0; +OK; :0", await AskAsync(client, "STRLEN n; WATCH other; STRLEN n"));
         Assert.Equal("+OK; :1; [0 $-1]; +OK; :0", await AskAsync(client, "WATCH n; STRLEN n; MGET n none; UNWATCH; STRLEN n"));
     }

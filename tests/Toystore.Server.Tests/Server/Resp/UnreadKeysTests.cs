@@ -8,7 +8,7 @@ using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Server.Resp;
 
-/// <summary>Commands for any type of key, at a node that owns none of them, while one owner is left: too few for a read.</summary>
+/// <summary>Commands for any type of key, at a node that owns none of them, while one owner and too few voters are left.</summary>
 public sealed class UnreadKeysTests : IAsyncLifetime
 {
     private readonly List<ToystoreNode> _nodes = [];
@@ -20,19 +20,18 @@ public sealed class UnreadKeysTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _nodes.AddRange(MemoryNodes.Of(copies: 2, new MemoryStore(), _survivor, new MemoryStore()));
+        _nodes.AddRange(MemoryNodes.Of(copies: 2, new MemoryStore(), _survivor, new MemoryStore(), new MemoryStore(), new MemoryStore()));
         await Task.WhenAll(_nodes.Select(node => node.StartAsync(Cancel)));
         _server = new RespServer(store: _nodes[0], node: _nodes[0], time: TimeProvider.System);
         await using var client = _server.Connect();
         await RedisServer.UntilAsync("the nodes have started", async () => await client.AskAsync("SET first 1") == "+OK");
-        _tag = Enumerable.Range(0, 100).Select(static number => $"{{{number}}}").First(tag => !_nodes[0].Owns(tag));
-
-        // Atomic operations reach both owners, and no stand-in.
-        await RedisServer.UntilAsync("both owners have the keys", async () =>
-            (await client.AskAsync($"HINCRBY {_tag}hash field 1"))[0] == ':' && (await client.AskAsync($"INCR {_tag}string"))[0] == ':'
+        _tag = Enumerable.Range(0, 100).Select(static number => $"{{{number}}}").First(IsOnlyAtSurvivor);
+        Assert.Equal((":1", ":1"), (await client.AskAsync($"HINCRBY {_tag}hash field 1"), await client.AskAsync($"INCR {_tag}string")));
+        await RedisServer.UntilAsync("the owner has the keys", async () =>
+            (await _survivor.GetAsync(StoreKey.Data($"{_tag}string"), Cancel)).Status == StoreReadStatus.Found
         );
-        await _nodes[2].DisposeAsync();
-        _nodes.RemoveAt(2);
+        await Task.WhenAll(_nodes[2..].Select(static node => node.DisposeAsync().AsTask()));
+        _nodes.RemoveRange(2, 3);
         await RedisServer.UntilAsync("reads fail", async () =>
             (await client.AskAsync($"GET {_tag}string")).StartsWith("-CLUSTERDOWN", StringComparison.Ordinal)
         );
@@ -72,6 +71,8 @@ public sealed class UnreadKeysTests : IAsyncLifetime
         Assert.Equal("+OK", await client.AskAsync("TOY.CONSISTENCY 2 2"));
         Assert.StartsWith("-CLUSTERDOWN", await client.AskAsync($"EXPIRE {_tag}hash 100"), StringComparison.Ordinal);
     }
+
+    private bool IsOnlyAtSurvivor(string tag) => _nodes[1].Owns(tag) && !_nodes[0].Owns(tag);
 
     // Returns the last write of a record at the owner that is left.
     private async Task<Sibling> LastWriteAsync(Key key)

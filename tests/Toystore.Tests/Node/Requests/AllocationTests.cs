@@ -1,13 +1,12 @@
 using Toystore.Core.Placement;
-using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Watching;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Requests;
 
 /// <summary>
-/// A request's allocations on all three nodes, including the simulated network and disks. The limits are 10% above the highest measurement,
-/// because the runtime's optimizations depend a little on what ran before.
+/// A quorum request's allocations on all three nodes, including the simulated network and disks. The limits are 10% above the highest
+/// measurement, because the runtime's optimizations depend a little on what ran before.
 /// </summary>
 public sealed class AllocationTests
 {
@@ -28,16 +27,8 @@ public sealed class AllocationTests
                 .AsTask()
         );
 
-    [Theory]
-    [Slow]
-    [InlineData("incr counter", 35_000)]
-    [InlineData("hset hash absexp 1 sldexp 2 data 3", 22_000)]
-    [InlineData("eval return(redis.call('incr',KEYS[1])) 1 counter", 37_000)]
-    public void A_command_with_a_round_of_its_own_stays_within_its_budget(string request, int bytesMax) =>
-        Check(bytesMax, async cluster => Assert.True(long.TryParse(await cluster.AskAsync(0, request), out _)));
-
     private static void Check(long bytesMax, Func<TestCluster, Task> request) =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             // A watcher that has left costs nothing.
             (await TestWatcher.StartAsync(cluster, 0)).Dispose();

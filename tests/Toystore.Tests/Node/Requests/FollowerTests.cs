@@ -13,6 +13,7 @@ namespace Toystore.Tests.Node.Requests;
 public sealed class FollowerTests
 {
     private const int Promptly = 40 + 50;
+    private const int WrittenBehind = 100 + (2 * Promptly);
     private static readonly RegionPlan Two = new();
 
     [Theory]
@@ -35,12 +36,12 @@ public sealed class FollowerTests
 
     [Theory]
     [InlineData(3)]
-    [InlineData(1)] // a sole voter commits without a vote
+    [InlineData(1)]
     public void The_records_of_a_transaction_in_one_slot_reach_a_follower_together(int inEast) =>
         Distant.Run(new RegionPlan(inEast, 3), async cluster =>
         {
             Assert.Equal("[1 1]", await cluster.ExecAsync(0, "incr {k}a", "incr {k}b"));
-            await cluster.PassAsync(Promptly);
+            await cluster.PassAsync(WrittenBehind);
             Assert.Equal("1 1 1", await cluster.CopiesInAsync("west", "{k}b"));
             Assert.Single(cluster.Nodes[inEast].Store.Asked, write =>
                 write.Batch.Changes.ToArray().Any(change => change.Key.Area == StoreArea.Data)
@@ -52,6 +53,7 @@ public sealed class FollowerTests
         {
             var leader = cluster.Leader();
             Assert.Equal("1", await cluster.AskAsync(leader, "incr k"));
+            await cluster.PassAsync(WrittenBehind);
             cluster.Delay(leader, static request => request is PeerRequest.ToVoter, 1000, cluster.NodesIn("east").Except([leader]));
             _ = cluster.AskAsync(leader, "incr k");
             await cluster.PassAsync(400);
@@ -59,13 +61,13 @@ public sealed class FollowerTests
         });
 
     [Fact]
-    public void A_hub_that_owns_a_slot_without_voting_stores_its_own_records() =>
+    public void A_transaction_across_slots_reaches_all_owners_of_two_voting_regions() =>
         Distant.Run(Two with { Voting = ["east", "west"] }, async cluster =>
         {
             var one = cluster.KeyWhere(voters => !voters.Contains(0));
             var other = cluster.KeyWhere(voters => voters[0] == 0);
             Assert.Equal("[1 1]", await cluster.ExecAsync(0, $"incr {one}", $"incr {other}"));
-            await cluster.PassAsync(Promptly);
+            await cluster.PassAsync(WrittenBehind);
             Assert.Equal("1 1 1", await cluster.CopiesInAsync("east", one));
             Assert.Equal("1 1 1", await cluster.CopiesInAsync("west", one));
         });
@@ -173,10 +175,10 @@ public sealed class FollowerTests
     public void A_node_that_stops_sends_its_queued_writes_or_keeps_hints() => Distant.Run(Two, async cluster =>
         {
             cluster.Link(0, 3).Rule = request => request is PeerRequest.Many ? Passage.LoseRequest : Passage.Refuse;
-            await cluster.PutAsync(0, "k", "v");
+            await cluster.PutAsync(0, "local/k", "v");
             await cluster.StopAsync(0);
             await cluster.StartAsync(0);
-            Assert.Equal(("- v v", 1), (await cluster.CopiesInAsync("west", "k"), cluster.CountHints(0)));
+            Assert.Equal(("- v v", 1), (await cluster.CopiesInAsync("west", "local/k"), cluster.CountHints(0)));
         });
 
     private static IEnumerable<PeerRequest.Many> Batches(TestCluster cluster) =>

@@ -50,12 +50,12 @@ public sealed class FullDiskTests
         {
             await AskAsync(cluster, "rpush {t} a b c d");
             FillDisks(cluster, but: roomy < 0 ? -1 : cluster.OwnersOf("{t}")[roomy]);
+            await cluster.PassAsync(1000); // until the leader has heard of it
             Assert.Equal("OOM", await AskAsync(cluster, "rpush {t} e"));
             var asked = ((string[])["lpop {t}", "rpush {t} f", "lpop {t}", "rpush {t} g", "lpop {t}"]).Select(request =>
                 cluster.AskAsync(0, request)
             );
 
-            // A push that is voted on together with a pop is refused for certain.
             var replies = await Task.WhenAll(asked);
             Assert.Equal(["a", "b", "c"], [replies[0], replies[2], replies[4]]);
             Assert.All([replies[1], replies[3]], static reply => Assert.Equal("OOM", reply));
@@ -80,25 +80,21 @@ public sealed class FullDiskTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
-    public void A_write_that_only_one_owner_had_room_for_does_not_keep_its_key_from_being_read_and_deleted(int position) =>
+    public void A_write_that_only_one_owner_has_room_for_is_refused_and_its_key_can_be_read_and_deleted(int position) =>
         TestCluster.Run(async cluster =>
         {
             var roomy = cluster.OwnersOf("k")[position];
             await cluster.PutAsync(0, "k", "old");
             await cluster.PassAsync(10);
             FillDisks(cluster, but: roomy);
+            await cluster.PassAsync(1000);
             var lastWrite = new WriteOptions { Policy = ConflictPolicy.LastWriteWins };
-            Assert.IsType<WriteOutcome.Unknown>(await cluster[roomy].PutAsync("k", TestCluster.Value("new"), lastWrite));
+            Assert.IsType<WriteOutcome.NotDone>(await cluster[roomy].PutAsync("k", TestCluster.Value("new"), lastWrite));
             Assert.Equal(
                 ["old", "old", "old"],
                 [await cluster.ReadAsync(0, "k"), await cluster.ReadAsync(1, "k"), await cluster.ReadAsync(2, "k")]
             );
             Assert.Equal("[old]", await cluster.ExecAsync(0, "get k"));
-            if (position == 0)
-            {
-                Assert.Equal("CLUSTERDOWN", await cluster.ExecAsync(0, "getdel k"));
-            }
-
             Assert.IsType<WriteOutcome.Done>(await cluster[1].DeleteAsync("k", lastWrite));
             Assert.IsType<ReadOutcome.NotFound>(await cluster[roomy].GetAsync("k"));
         });

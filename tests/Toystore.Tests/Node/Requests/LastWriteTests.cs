@@ -50,7 +50,7 @@ public sealed class LastWriteTests
     [InlineData(0, 1)]
     [InlineData(1, 0)]
     public void A_later_write_in_the_same_millisecond_through_another_node_wins(int first, int second) =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             cluster.Cut(0, 1);
             await cluster.PutAsync(first, "lww:k", "first");
@@ -66,7 +66,7 @@ public sealed class LastWriteTests
     [InlineData(0, 1)]
     [InlineData(1, 0)]
     public void A_later_delete_through_another_node_wins(int first, int second) =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             cluster.Cut(0, 1);
             await cluster.PutAsync(first, "lww:k", "first");
@@ -77,7 +77,7 @@ public sealed class LastWriteTests
 
     [Fact]
     public void A_node_whose_clock_is_behind_mints_above_what_another_owner_holds() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             cluster.Nodes[0].Clock.Ahead = TimeSpan.FromSeconds(5);
             cluster.Cut(0, 1);
@@ -88,9 +88,28 @@ public sealed class LastWriteTests
             Assert.Equal("second", await cluster.ReadAsync(0, "lww:k", r: 3));
         });
 
+    [Theory]
+    [InlineData("lww:")]
+    [InlineData("new:")]
+    public void In_the_fallback_a_write_wins_over_earlier_ones_from_faster_clocks(string prefix) =>
+        LogWorld.Run(LogWorld.Five, async cluster =>
+        {
+            var key = cluster.KeyWhere(static owners => owners.Contains(3) && owners.Contains(4), prefix);
+            cluster.Nodes[0].Clock.Ahead = cluster.Nodes[3].Clock.Ahead = TimeSpan.FromMilliseconds(400);
+            await cluster.PutAsync(0, key, "logged");
+            await cluster.PassAsync(LogWorld.Settling);
+            cluster.Part(3, 4);
+            await cluster.PassAsync(5000);
+            await cluster.PutAsync(3, key, "first");
+            await cluster.PutAsync(4, key, "second");
+            cluster.Heal();
+            await cluster.PassAsync(LogWorld.Settling);
+            Assert.Equal("second", await cluster.ReadAsync(1, key));
+        });
+
     [Fact]
     public void A_write_through_a_stand_in_wins_over_the_earlier_value_of_the_only_owner() =>
-        TestCluster.Run(new ClusterShape(2, 1, 1, 1), async cluster =>
+        Dynamo.Run(new ClusterShape(2, 1, 1, 1), async cluster =>
         {
             var key = await WriteAheadAsync(cluster);
             cluster.Link(0, 1).Rule = static request => request is PeerRequest.Store ? Passage.Deliver : Passage.Refuse;
@@ -100,7 +119,7 @@ public sealed class LastWriteTests
 
     [Fact]
     public void An_owner_that_a_slot_moves_to_asks_for_the_last_write_before_it_mints() =>
-        TestCluster.Run(new ClusterShape(2, 1, 1, 1), async cluster =>
+        Dynamo.Run(new ClusterShape(2, 1, 1, 1), async cluster =>
         {
             var key = await WriteAheadAsync(cluster);
             cluster.FollowAll(cluster.Leaving(1));
@@ -112,7 +131,7 @@ public sealed class LastWriteTests
 
     [Fact]
     public void A_write_is_unknown_if_its_slot_moves_while_an_earlier_one_has_a_higher_dot() =>
-        TestCluster.Run(new ClusterShape(Members: 4), async cluster =>
+        Dynamo.Run(new ClusterShape(Members: 4), async cluster =>
         {
             var key = cluster.KeyWhere(static owners => owners.Contains(3), "lww:");
             var moving = cluster.Leaving(3);
@@ -131,7 +150,7 @@ public sealed class LastWriteTests
 
     [Fact]
     public void A_write_with_a_request_id_wins_over_an_earlier_one_from_a_faster_clock() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             cluster.Nodes[0].Clock.Ahead = TimeSpan.FromSeconds(5);
             cluster.Cut(0, 1);
@@ -148,7 +167,7 @@ public sealed class LastWriteTests
     // needs a new dot.
     [Fact]
     public void A_retry_gets_a_new_dot_if_another_write_has_overtaken_its_first_try() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             var options = new WriteOptions { RequestId = new Guid(1, 2, 3, new byte[8]) };
             cluster.Link(0, 1).Rule = cluster.Link(0, 2).Rule = static request =>
@@ -172,9 +191,9 @@ public sealed class LastWriteTests
     // owner, which has a.
     [Theory]
     [InlineData(2)]
-    [InlineData(1)] // quorums that do not overlap keep writes out of the one order
+    [InlineData(1)]
     public void A_slow_write_that_was_read_and_overwritten_does_not_come_back(int r) =>
-        TestCluster.Run(new ClusterShape(R: r), async cluster =>
+        Dynamo.Run(new ClusterShape(R: r), async cluster =>
         {
             await cluster.PutAsync(0, "lww:k", "0");
             SlowStores(cluster.Link(0, 1), there: 0, back: 400);
@@ -199,14 +218,16 @@ public sealed class LastWriteTests
     [InlineData(false)]
     [InlineData(true)]
     public void A_last_write_that_was_stored_and_could_not_be_minted_anew_is_not_reported_as_not_done(bool alsoHere) =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             cluster.Nodes[0].Clock.Ahead = TimeSpan.FromSeconds(5);
             cluster.Cut(0, 1);
             await cluster.PutAsync(0, "lww:k", "first");
             var stores = 0;
             cluster.Link(1, 2).Rule = request =>
-                request is PeerRequest.ReadDigest or PeerRequest.ReadContainer || (request is PeerRequest.Store && ++stores > 1) ? Passage.Refuse : Passage.Deliver;
+                request is PeerRequest.ReadDigest or PeerRequest.ReadContainer || (request is PeerRequest.Store && ++stores > 1)
+                    ? Passage.Refuse
+                    : Passage.Deliver;
             var written = 0;
             cluster.Nodes[1].Store.Rule = batch =>
                 alsoHere && batch.Changes[0].Key.Area == StoreArea.Data && ++written > 1 ? StoreWrite.Full : StoreWrite.Done;

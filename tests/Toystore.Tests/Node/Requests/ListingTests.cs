@@ -108,6 +108,7 @@ public sealed class ListingTests
         TestCluster.Run(async cluster =>
         {
             await FillAsync(cluster, 10);
+            await cluster.PassAsync(LogWorld.Settling);
             for (var other = 1; other <= silent; other++)
             {
                 cluster.Isolate(other, Passage.LoseRequest);
@@ -185,8 +186,9 @@ public sealed class ListingTests
     // Node 1 names key after key that the others have deleted, so that each needs a round of its own.
     [Fact]
     public void A_silent_member_is_waited_for_once_in_a_listing() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
+            await cluster.PassAsync(3000);
             var written = await FillAsync(cluster, 20);
             cluster.Isolate(1);
             foreach (var key in written)
@@ -294,6 +296,7 @@ public sealed class ListingTests
         TestCluster.Run(Five, async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
+            await cluster.PassAsync(LogWorld.Settling);
             foreach (var owner in cluster.OwnersOf("k"))
             {
                 await cluster.Nodes[owner].Store.CorruptAsync("k");

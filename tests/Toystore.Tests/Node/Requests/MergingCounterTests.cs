@@ -150,6 +150,7 @@ public sealed class MergingCounterTests
 
     private static async Task<ValueKind> KindAsync(TestCluster cluster, int node)
     {
+        await cluster.PassAsync(LogWorld.Settling);
         var place = Toystore.Storage.StoreKey.Data(Hits);
         var read = await cluster.Nodes[node].Store.Kept.GetAsync(place, CancellationToken.None);
         Assert.True(Toystore.Storage.RecordFormat.TryDecode(place, read.Bytes, out var container, out _));
@@ -158,7 +159,7 @@ public sealed class MergingCounterTests
 
     private static async Task<(int Larger, int[] Smaller)> PartAsync(TestCluster cluster, bool hasOwner)
     {
-        await cluster.PassAsync(10);
+        await cluster.PassAsync(LogWorld.Settling);
         var owners = cluster.OwnersOf(Hits);
         var others = Enumerable.Range(0, 5).Except(owners).ToArray();
         int[] smaller = hasOwner ? [owners[2], others[0]] : others;

@@ -1,4 +1,3 @@
-using System.Text;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
@@ -44,7 +43,7 @@ public sealed class MovingSlotTests
         );
 
     [Fact]
-    public void Owners_in_both_sets_count_in_both() => TestCluster.Run(new ClusterShape(Members: 4), async cluster =>
+    public void Owners_in_both_sets_count_in_both() => Dynamo.Run(new ClusterShape(Members: 4), async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners.Contains(3));
             var stay = cluster.OwnersOf(key).Where(owner => owner != 3).ToArray();
@@ -174,19 +173,16 @@ public sealed class MovingSlotTests
         );
 
     [Fact]
-    public void Moves_of_other_slots_do_not_affect_requests() =>
-        Run(
-            async (cluster, key, stays) =>
-            {
-                var begun = Begun(cluster);
-                var still = cluster.KeyWhere(owners => !owners.Contains(3) && !owners.Contains(4), "still");
-                cluster.Follow(begun, [0, 1]);
-                await cluster.PutAsync(2, still, "v");
-                await cluster.PutAsync(0, still, "w");
-                Assert.Equal("v,w", await cluster.ReadAsync(1, still, r: 3));
-                Assert.NotEqual(begun.Epoch, cluster.Nodes[2].Engine.Snapshot.Epoch);
-            }
-        );
+    public void Moves_of_other_slots_do_not_affect_requests() => Dynamo.Run(Five, async cluster =>
+        {
+            var begun = Begun(cluster);
+            var still = cluster.KeyWhere(owners => !owners.Contains(3) && !owners.Contains(4));
+            cluster.Follow(begun, [0, 1]);
+            await cluster.PutAsync(2, still, "v");
+            await cluster.PutAsync(0, still, "w");
+            Assert.Equal("v,w", await cluster.ReadAsync(1, still, r: 3));
+            Assert.NotEqual(begun.Epoch, cluster.Nodes[2].Engine.Snapshot.Epoch);
+        });
 
     [Fact]
     public void Only_one_of_two_conditional_writes_under_different_topologies_wins() => TestCluster.Run(Five, async cluster =>
@@ -223,18 +219,24 @@ public sealed class MovingSlotTests
             Assert.IsType<WriteOutcome.PreconditionFailed>(await old);
         });
 
-    // Between the update's read and its proposal, the other nodes learn a newer topology, with the same leader or a different one.
+    // While the update is on its way to the leader, the other nodes learn a newer topology.
     [Theory]
-    [InlineData(1, true, false)]
-    [InlineData(1, false, false)]
-    [InlineData(1, false, true)] // and that one has decided already
-    [InlineData(2, true, false)]
-    public void An_update_survives_a_topology_change_and_happens_once(int documents, bool isSame, bool hasDecided) =>
-        TestCluster.Run(Five, async cluster =>
+    [InlineData(1)]
+    [InlineData(2)]
+    public void An_update_survives_a_topology_change_and_happens_once(int steps) => LogWorld.Run(Five, async cluster =>
         {
-            var (outcome, sum) = await AddAcrossChangeAsync(cluster, documents, isSame, hasDecided);
-            Assert.IsType<WriteOutcome.Done>(outcome);
-            Assert.Equal(hasDecided ? 3 : 2, sum);
+            var key = cluster.KeyWhere(static owners => owners.Contains(3));
+            var begun = Begun(cluster);
+            cluster.FollowAll(begun);
+            cluster.Link(3, 0).Hold();
+            var updating = cluster[3].UpdateAsync(key, new Update.Add(1), LastWrite).AsTask();
+            await Pump.SettleAsync();
+            Assert.False(updating.IsCompleted);
+            cluster.Follow(steps == 1 ? Next(begun) : Next(Next(begun)), [0, 1, 2, 4]);
+            Assert.IsType<WriteOutcome.Done>(await cluster[1].UpdateAsync(key, new Update.Add(1), LastWrite));
+            cluster.Link(3, 0).Release();
+            Assert.IsType<WriteOutcome.Done>(await updating);
+            Assert.Equal("2", await cluster.ReadAsync(2, key));
         });
 
     [Fact]
@@ -342,7 +344,7 @@ public sealed class MovingSlotTests
         );
 
     [Fact]
-    public void A_removed_member_gets_no_requests_and_no_hints() => TestCluster.Run(new ClusterShape(Members: 5), async cluster =>
+    public void A_removed_member_gets_no_requests_and_no_hints() => Dynamo.Run(new ClusterShape(Members: 5), async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners.Contains(4));
             var left = cluster.OwnersOf(key).Where(owner => owner != 4).ToArray();
@@ -355,7 +357,7 @@ public sealed class MovingSlotTests
             await cluster.PutAsync(left[0], key, "w");
             var stranger = Enumerable.Range(0, 4).First(node => !left.Contains(node));
             Assert.Equal("v,w", await cluster.ReadAsync(stranger, key));
-            Assert.DoesNotContain(cluster.Fabric.Sent, sent => sent.To == cluster.Nodes[4].Id);
+            Assert.DoesNotContain(cluster.Fabric.Sent, sent => sent.To == cluster.Nodes[4].Id && !sent.Request.IsOfLog());
             Assert.All(cluster.Nodes.Take(4).Where(node => node.IsUp), node => Assert.False(node.Engine.Hints.HasFor(cluster.Nodes[4].Id)));
         });
 
@@ -374,62 +376,6 @@ public sealed class MovingSlotTests
 
     private static bool CarriesWrite(PeerRequest request) => request is PeerRequest.Store;
 
-    // Returns the outcome of the update that meets the change, and the sum after one more.
-    private static async Task<(WriteOutcome Outcome, int Sum)> AddAcrossChangeAsync(
-        TestCluster cluster,
-        int documents,
-        bool isSame,
-        bool hasDecided
-    )
-    {
-        var begun = Begun(cluster);
-        var add = new Update.Add(1);
-        var newer = documents == 1 ? Next(begun) : Next(Next(begun));
-        var key = Enumerable
-            .Range(0, 1000)
-            .Select(i => (Key)$"key{i}")
-            .First(key => cluster.OwnersOf(key).Contains(3) && (cluster.OwnersOf(key)[0] == IndexOf(cluster, newer, key)) == isSame);
-        var first = cluster.OwnersOf(key)[0];
-        var next = IndexOf(cluster, newer, key);
-        var isOver = false;
-        cluster.FollowAll(begun);
-        var other = new TaskCompletionSource<WriteOutcome>();
-        for (var node = 0; node < 5; node++)
-        {
-            cluster.Link(first, node).Rule = request =>
-            {
-                if (CarriesWrite(request) && !isOver)
-                {
-                    isOver = true;
-                    cluster.Follow(newer, Enumerable.Range(0, 5).Where(node => node != first));
-                }
-
-                return Passage.Deliver;
-            };
-        }
-
-        var updating = cluster[first].UpdateAsync(key, add, LastWrite).AsTask();
-        if (hasDecided)
-        {
-            cluster.Link(first, next).Hold();
-            while (!isOver)
-            {
-                await cluster.PassAsync(1);
-            }
-
-            Assert.IsType<WriteOutcome.Done>(await cluster[next].UpdateAsync(key, add, LastWrite));
-            cluster.Link(first, next).Release();
-        }
-
-        var outcome = await updating;
-        Assert.True(isOver);
-        var last = Assert.IsType<WriteOutcome.Done>(await cluster[next].UpdateAsync(key, add, LastWrite));
-        return (
-            outcome,
-            int.Parse(Encoding.UTF8.GetString(last.Update!.Value!.Value.Bytes.Span), System.Globalization.CultureInfo.InvariantCulture)
-        );
-    }
-
     private static void Run(Func<TestCluster, Key, int, Task> scenario) => TestCluster.Run(Five, cluster =>
         {
             var key = cluster.KeyWhere(owners => owners.Contains(3) && owners.Contains(4));
@@ -442,7 +388,7 @@ public sealed class MovingSlotTests
 
     private static Topology Next(Topology topology) => topology.Step(topology.AllDone())!;
 
-    // Returns the index of the key's leader.
+    // Returns the index of the key's first owner.
     private static int IndexOf(TestCluster cluster, Topology topology, Key key)
     {
         var first = new Ring(topology).Owners(Slot.Of(key))[0];

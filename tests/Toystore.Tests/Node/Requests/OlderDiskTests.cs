@@ -14,19 +14,19 @@ public sealed class OlderDiskTests
         {
             await cluster.PutAsync(0, "key", "a", w: 3);
             var mustRead = true;
-            cluster.Nodes[0].Engine.Introductions.MustRead = () => mustRead;
+            cluster.Nodes[2].Engine.Introductions.MustRead = () => mustRead;
 
-            Assert.IsType<ReadOutcome.Unavailable>(await cluster[0].GetAsync("key"));
-            Assert.IsType<ListOutcome.Unavailable>(await cluster[0].ListAsync());
+            Assert.IsType<ReadOutcome.Unavailable>(await cluster[2].GetAsync("key"));
+            Assert.IsType<ListOutcome.Unavailable>(await cluster[2].ListAsync());
             Assert.Equal(
                 NotDoneReason.Unavailable,
-                Assert.IsType<WriteOutcome.NotDone>(await cluster[0].PutAsync("key", TestCluster.Value("b"))).Reason
+                Assert.IsType<WriteOutcome.NotDone>(await cluster[2].PutAsync("key", TestCluster.Value("b"))).Reason
             );
             Assert.IsType<ReadOutcome.Unavailable>(await cluster[1].GetAsync("key", new ReadOptions { R = 3 }));
             Assert.Equal("a", await cluster.ReadAsync(1, "key"));
 
             mustRead = false;
-            Assert.Equal("a", await cluster.ReadAsync(0, "key"));
+            Assert.Equal("a", await cluster.ReadAsync(2, "key"));
             Assert.Equal("a", await cluster.ReadAsync(1, "key", r: 3));
         });
 

@@ -12,26 +12,26 @@ public sealed class ReadTests
 {
     [Fact]
     public void While_the_owners_agree_one_digest_is_asked_and_nothing_is_written() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v");
             await Pump.SettleAsync();
             cluster.Fabric.Sent.Clear();
             await cluster.ReadAsync(0, "k");
-            Assert.IsType<PeerRequest.ReadDigest>(Assert.Single(cluster.Fabric.Sent).Request);
+            Assert.IsType<PeerRequest.ReadDigest>(Assert.Single(cluster.Fabric.Sent, static sent => !sent.Request.IsOfLog()).Request);
         });
 
     [Fact]
     public void A_late_answer_does_not_leak_into_the_next_read() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
-            await cluster.PutAsync(0, "b", "of b");
-            await cluster.PutAsync(0, "a", "of a"); // the later one, which would win if the two were merged
+            await cluster.PutAsync(0, "kb", "of b");
+            await cluster.PutAsync(0, "ka", "of a"); // the later one, which would win if the two were merged
             await Pump.SettleAsync();
             cluster.Link(0, 1).Rule = static _ => Passage.Refuse;
             cluster.Nodes[0].Store.HoldReads();
-            Assert.IsType<ReadOutcome.Unavailable>(await cluster[0].GetAsync("a", new ReadOptions { R = 3 }));
-            var next = cluster.ReadAsync(0, "b");
+            Assert.IsType<ReadOutcome.Unavailable>(await cluster[0].GetAsync("ka", new ReadOptions { R = 3 }));
+            var next = cluster.ReadAsync(0, "kb");
             await Pump.SettleAsync();
             cluster.Nodes[0].Store.ReleaseReads();
             Assert.Equal("of b", await next);
@@ -59,7 +59,7 @@ public sealed class ReadTests
 
     [Fact]
     public void Differing_copies_are_merged_and_stored_by_W_owners_before_the_read_returns() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             await WriteAtOneAsync(cluster, 0, "a");
             cluster.Crash(2);
@@ -76,7 +76,7 @@ public sealed class ReadTests
 
     [Fact]
     public void A_value_that_cannot_be_written_back_is_not_returned() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             await WriteAtOneAsync(cluster, 0, "a");
             cluster.Crash(2);
@@ -90,7 +90,7 @@ public sealed class ReadTests
 
     [Fact]
     public void Read_repair_uses_another_owner_if_the_stale_one_refuses() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             await WriteAtOneAsync(cluster, 0, "a");
             cluster.Nodes[1].Store.Rule = static _ => StoreWrite.Full;
@@ -101,7 +101,7 @@ public sealed class ReadTests
 
     [Fact]
     public void A_read_never_shows_less_than_an_earlier_read_through_another_node() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             await WriteAtOneAsync(cluster, 0, "a");
             cluster.Crash(1);
@@ -113,7 +113,7 @@ public sealed class ReadTests
 
     [Fact]
     public void A_read_does_not_wait_for_the_write_back_if_the_quorums_do_not_overlap() =>
-        TestCluster.Run(new ClusterShape(3, 3, 2, 1), async cluster =>
+        Dynamo.Run(new ClusterShape(3, 3, 2, 1), async cluster =>
         {
             await WriteAtOneAsync(cluster, 0, "a");
             cluster.Nodes[1].Store.HoldWrites();
@@ -123,7 +123,7 @@ public sealed class ReadTests
 
     [Fact]
     public void An_owner_that_fails_after_its_digest_is_replaced_by_another() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             await WriteAtOneAsync(cluster, 0, "a");
             cluster.Link(0, 1).Rule = static request => request is PeerRequest.ReadContainer ? Passage.BreakBefore : Passage.Deliver;
@@ -135,7 +135,7 @@ public sealed class ReadTests
 
     [Fact]
     public void A_read_without_a_quorum_reports_how_many_owners_answered() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             cluster.Crash(1);
             cluster.Crash(2);
@@ -144,7 +144,7 @@ public sealed class ReadTests
         });
 
     [Fact]
-    public void A_forwarded_read_passes_over_owners_that_refuse_or_are_overloaded() => TestCluster.Run(new ClusterShape(5), async cluster =>
+    public void A_forwarded_read_passes_over_owners_that_refuse_or_are_overloaded() => Dynamo.Run(new ClusterShape(5), async cluster =>
         {
             var key = cluster.KeyWhere(owners => !owners.Contains(0));
             var owners = cluster.OwnersOf(key);
@@ -159,7 +159,7 @@ public sealed class ReadTests
 
     [Fact]
     public void A_read_asks_another_owner_after_the_hedging_delay() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v");
             cluster.Link(0, 1).Believed = PeerState.Up;
@@ -172,7 +172,7 @@ public sealed class ReadTests
 
     [Fact]
     public void One_read_in_twenty_hedges_early_and_the_rest_after_a_quarter_of_the_timeout() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v");
             cluster.Link(0, 2).Believed = PeerState.Suspect;

@@ -208,7 +208,7 @@ public sealed class ReadWriteTests
 
     [Fact]
     public void A_value_is_gone_from_the_moment_of_its_expiry_on_and_its_siblings_are_not() =>
-        TestCluster.Run(async cluster =>
+        LogWorld.Run(async cluster =>
         {
             await cluster[0].PutAsync("k", TestCluster.Value("brief") with { ExpiresAt = cluster.Time.GetUtcNow().AddSeconds(5) });
             await cluster.PutAsync(1, "k", "lasting");

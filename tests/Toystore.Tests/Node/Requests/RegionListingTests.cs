@@ -25,7 +25,7 @@ public sealed class RegionListingTests
             var began = cluster.Time.GetTimestamp();
             Assert.Equal("a local/north local/own", await ListAsync(cluster, node));
             Assert.Equal(3, await CountAsync(cluster, node));
-            Assert.InRange(cluster.Time.GetElapsedTime(began).TotalMilliseconds, 0, node == West ? 300 : 10);
+            Assert.InRange(cluster.Time.GetElapsedTime(began).TotalMilliseconds, 0, node == West ? 450 : 10); // five round trips
         });
 
     [Theory]
@@ -59,7 +59,9 @@ public sealed class RegionListingTests
             await cluster.PutAsync(West, "local/west", "v");
             foreach (var link in cluster.LinksBetween("west", "east"))
             {
-                link.Rule = static request => request is PeerRequest.ScanKeys or PeerRequest.ScanNames ? Passage.Deliver : Passage.Refuse;
+                link.Believed = null;
+                link.Rule = static request =>
+                    request is PeerRequest.ScanKeys or PeerRequest.ScanNames or PeerRequest.RunBatch ? Passage.Deliver : Passage.Refuse;
             }
 
             Assert.Equal("global local/west", await ListAsync(cluster, West));
@@ -74,9 +76,12 @@ public sealed class RegionListingTests
             cluster.Part(cluster.NodesIn("west"));
             await cluster.PutAsync(0, "global", "v");
             await cluster.PutAsync(West, "local/k", "v");
-            cluster
-                .LinksBetween("west", "east")
-                .ForEach(static link => link.Rule = static request => request is PeerRequest.Rounds ? Passage.Deliver : Passage.Refuse);
+            foreach (var link in cluster.LinksBetween("west", "east"))
+            {
+                link.Believed = null;
+                link.Rule = static request => request is PeerRequest.Rounds or PeerRequest.RunBatch ? Passage.Deliver : Passage.Refuse;
+            }
+
             Assert.Equal(2, await CountAsync(cluster, West));
         });
 

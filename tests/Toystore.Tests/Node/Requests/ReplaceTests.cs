@@ -10,9 +10,11 @@ public sealed class ReplaceTests
 {
     private static readonly Toystore.Core.Key Key = "new:k";
 
-    [Fact]
-    public void The_later_of_two_writes_through_any_two_nodes_is_the_only_value() =>
-        TestCluster.Run(new ClusterShape(Members: 5), async cluster =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_later_of_two_writes_through_any_two_nodes_is_the_only_value(bool isLocal) =>
+        TestCluster.Run(LogWorld.Five with { Set = options => options.LocalPrefixes = isLocal ? ["new:"] : [] }, async cluster =>
         {
             for (var write = 0; write < 25; write++)
             {
@@ -26,7 +28,7 @@ public sealed class ReplaceTests
         });
 
     [Fact]
-    public void Both_sides_of_a_partition_keep_what_they_wrote() => TestCluster.Run(new ClusterShape(W: 1), async cluster =>
+    public void Both_sides_of_a_partition_keep_what_they_wrote() => Dynamo.Run(new ClusterShape(W: 1), async cluster =>
         {
             await cluster.PutAsync(0, Key, "before");
             cluster.Isolate(0);
@@ -42,7 +44,7 @@ public sealed class ReplaceTests
     // The retry's coordinator has read the sibling, but has not replaced it.
     [Fact]
     public void The_context_returned_by_a_retry_does_not_cover_siblings() =>
-        TestCluster.Run(new ClusterShape(W: 1), async cluster =>
+        Dynamo.Run(new ClusterShape(W: 1), async cluster =>
         {
             var same = new WriteOptions { RequestId = new Guid("00000000-0000-0000-0000-000000000007") };
             cluster.Isolate(0);
@@ -58,7 +60,7 @@ public sealed class ReplaceTests
 
     [Fact]
     public void A_retry_through_another_owner_does_not_replace_newer_siblings() =>
-        TestCluster.Run(new ClusterShape(W: 1), async cluster =>
+        Dynamo.Run(new ClusterShape(W: 1), async cluster =>
         {
             var same = new WriteOptions { RequestId = new Guid("00000000-0000-0000-0000-000000000007") };
             cluster.Isolate(0);
@@ -93,7 +95,7 @@ public sealed class ReplaceTests
     // The owners report a value that is too large to arrive in time.
     [Fact]
     public void A_delete_is_not_done_while_a_value_that_it_should_remove_cannot_be_seen() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             cluster.Isolate(0);
             await cluster.PutAsync(1, Key, "large", w: 2);
@@ -149,7 +151,7 @@ public sealed class ReplaceTests
 
     [Fact]
     public void A_silent_owner_does_not_keep_a_write_from_replacing_the_values_of_the_others() =>
-        TestCluster.Run(new ClusterShape(W: 1), async cluster =>
+        Dynamo.Run(new ClusterShape(W: 1), async cluster =>
         {
             await cluster.PutAsync(1, Key, "old", w: 3);
             await cluster.PutAsync(1, Key, "new", TestCluster.ContextOf(await cluster[1].GetAsync(Key)), w: 2);
@@ -160,7 +162,7 @@ public sealed class ReplaceTests
 
     [Fact]
     public void The_retry_of_an_unknown_write_does_not_replace_a_write_that_built_on_it() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             await cluster.PutAsync(0, Key, "before");
             cluster.Link(0, 1).Rule = static request =>
@@ -188,7 +190,7 @@ public sealed class ReplaceTests
     // The other owners hold another value, and one of them says so with a digest before it is known that the last one does not answer.
     [Fact]
     public void The_value_of_one_owner_is_replaced_even_if_another_is_unreachable() =>
-        TestCluster.Run(new ClusterShape(W: 1), async cluster =>
+        Dynamo.Run(new ClusterShape(W: 1), async cluster =>
         {
             await cluster.PutAsync(0, Key, "old", w: 3);
             cluster.Isolate(0);
@@ -201,7 +203,7 @@ public sealed class ReplaceTests
 
     [Fact]
     public void Owners_that_are_overloaded_for_a_moment_are_asked_again() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             await MissAsync(cluster, "old");
             cluster.Link(0, 1).Rule = cluster.Link(0, 2).Rule = static request => IsQuestion(request) ? Passage.Overload : Passage.Deliver;
@@ -214,7 +216,7 @@ public sealed class ReplaceTests
 
     [Fact]
     public void Owners_that_stay_overloaded_are_asked_a_few_times_and_the_write_goes_on() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             await MissAsync(cluster, "old");
             cluster.Link(0, 1).Rule = cluster.Link(0, 2).Rule = static request => IsQuestion(request) ? Passage.Overload : Passage.Deliver;
@@ -226,7 +228,7 @@ public sealed class ReplaceTests
 
     [Fact]
     public void Owners_whose_disks_fail_for_a_moment_are_asked_again() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             await MissAsync(cluster, "old");
             cluster.Nodes[1].Store.MakeUnreadable(Key);
@@ -243,7 +245,7 @@ public sealed class ReplaceTests
     // The read gives up on its quorum before the only possible answer arrives.
     [Fact]
     public void The_last_owner_that_can_answer_is_waited_for() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             await MissAsync(cluster, "old");
             cluster.Nodes[0].Store.MakeUnreadable(Key);
@@ -260,7 +262,7 @@ public sealed class ReplaceTests
 
     [Fact]
     public void Another_owner_is_asked_if_the_container_behind_a_digest_does_not_come() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             await MissAsync(cluster, "old");
             var containers = 0;
@@ -274,7 +276,7 @@ public sealed class ReplaceTests
     // All three owners are needed. One sends a digest that differs, and then the other turns out to be away.
     [Fact]
     public void A_delete_is_done_if_the_container_behind_a_digest_comes_later() =>
-        TestCluster.Run(new ClusterShape(W: 1), async cluster =>
+        Dynamo.Run(new ClusterShape(W: 1), async cluster =>
         {
             await MissAsync(cluster, "old");
             cluster.Link(0, 2).Rule = static _ => Passage.LoseRequest;
@@ -286,9 +288,9 @@ public sealed class ReplaceTests
     // The clock of its coordinator is behind the marks of the others, who take only the second try.
     [Theory]
     [InlineData("new:k")]
-    [InlineData("with-siblings")]
+    [InlineData("key-with-siblings")]
     public void A_write_that_is_minted_again_replaces_nothing_that_has_come_since_its_first_try(string key) =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             var empty = TestCluster.ContextOf(await cluster[0].GetAsync(key));
             var mark = HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow()) + TimeSpan.FromMinutes(1));

@@ -204,8 +204,7 @@ public sealed class SloppyTests
         Run(
             async (cluster, at) =>
             {
-                cluster.Crash(at.Owners[1]);
-                cluster.Crash(at.Owners[2]);
+                Array.ForEach([.. at.Owners[1..], .. at.StandIns[1..]], cluster.Crash);
                 var outcome = await cluster[at.Owners[0]]
                     .PutAsync(at.Key, TestCluster.Value("v"), new WriteOptions { Precondition = new Precondition.Absent(), Sloppy = true });
                 Assert.IsType<WriteOutcome.NotDone>(outcome);
@@ -229,15 +228,31 @@ public sealed class SloppyTests
         });
 
     [Fact]
-    public void A_healthy_cluster_sends_no_extra_messages_and_keeps_no_hints() =>
+    public void A_global_key_whose_owners_are_all_down_is_written_and_read_through_any_node() =>
         Run(
+            async (cluster, at) =>
+            {
+                await cluster.PassAsync(3000);
+                Array.ForEach(at.Owners, cluster.Crash);
+                await cluster.PassAsync(3000);
+                await cluster.PutAsync(at.StandIns[2], at.Key, "v");
+                foreach (var standIn in at.StandIns)
+                {
+                    Assert.Equal("v", await cluster.ReadAsync(standIn, at.Key));
+                }
+            }
+        );
+
+    [Fact]
+    public void A_healthy_cluster_sends_no_extra_messages_and_keeps_no_hints() =>
+        RunLocal(
             async (cluster, at) =>
             {
                 cluster.Fabric.Sent.Clear();
                 await cluster.PutAsync(at.Owners[0], at.Key, "v");
-                Assert.Equal(2, cluster.Fabric.Sent.Count);
+                Assert.Equal(2, cluster.Fabric.Sent.Count(static sent => !sent.Request.IsOfLog()));
                 await cluster.ReadAsync(at.Owners[0], at.Key);
-                Assert.Equal(3, cluster.Fabric.Sent.Count);
+                Assert.Equal(3, cluster.Fabric.Sent.Count(static sent => !sent.Request.IsOfLog()));
                 Assert.Equal(0, AllHints(cluster));
             }
         );
@@ -306,7 +321,7 @@ public sealed class SloppyTests
 
     [Fact]
     public void If_no_owner_can_be_reached_a_stand_in_coordinates_and_any_node_reads_it() =>
-        Run(
+        RunLocal(
             async (cluster, at) =>
             {
                 foreach (var owner in at.Owners)
@@ -399,18 +414,23 @@ public sealed class SloppyTests
             }
         );
 
-    private static void Run(Func<TestCluster, Places, Task> scenario) => TestCluster.Run(Six, async cluster =>
-        {
-            Key key = "key";
-            var ring = cluster.Nodes[0].Engine.Snapshot.Ring;
-            var standIns = new List<int>();
-            foreach (var node in ring.PreferenceList(Slot.Of(key)).StandIns)
-            {
-                standIns.Add(cluster.Nodes.FindIndex(each => each.Id == node));
-            }
+    private static void Run(Func<TestCluster, Places, Task> scenario) =>
+        TestCluster.Run(Six, cluster => scenario(cluster, PlacesIn(cluster)));
 
-            await scenario(cluster, new Places(key, cluster.OwnersOf(key), [.. standIns]));
-        });
+    private static void RunLocal(Func<TestCluster, Places, Task> scenario) =>
+        Dynamo.Run(Six, cluster => scenario(cluster, PlacesIn(cluster)));
+
+    private static Places PlacesIn(TestCluster cluster)
+    {
+        Key key = "key";
+        var standIns = new List<int>();
+        foreach (var node in cluster.Nodes[0].Engine.Snapshot.Ring.PreferenceList(Slot.Of(key)).StandIns)
+        {
+            standIns.Add(cluster.Nodes.FindIndex(each => each.Id == node));
+        }
+
+        return new Places(key, cluster.OwnersOf(key), [.. standIns]);
+    }
 
     private static void Isolate(TestCluster cluster, int[] nodes)
     {

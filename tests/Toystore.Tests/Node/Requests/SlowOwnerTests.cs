@@ -7,8 +7,8 @@ using Toystore.Tests.Node.Worlds;
 namespace Toystore.Tests.Node.Requests;
 
 /// <summary>
-/// Five nodes with stale reads. All calls to two owners of the slot <c>{t}</c> time out. Nothing falls back until there is evidence that
-/// they are out of reach (fallback.md).
+/// Five nodes with stale reads. All calls from one owner of the slot <c>{t}</c> and one other node to the rest time out. Nothing falls
+/// back until there is evidence that those are out of reach (fallback.md).
 /// </summary>
 public sealed class SlowOwnerTests
 {
@@ -70,29 +70,32 @@ public sealed class SlowOwnerTests
         {
             await cluster.PutAsync(0, "{t}string", "v", w: 3);
             await cluster.AskAsync(0, "sadd {t}set x");
-            await cluster.PassAsync(10);
-            var owners = cluster.OwnersOf("{t}");
-            foreach (var link in LinksToSlowOwners(cluster))
+            await cluster.PassAsync(LogWorld.Settling);
+            foreach (var link in LinksToSlowNodes(cluster))
             {
                 link.Rule = _ => failure;
                 link.Believed = PeerState.Suspect;
             }
 
-            await scenario(cluster, isAtOwner ? owners[0] : Enumerable.Range(0, 5).Except(owners).First());
+            await scenario(cluster, SideOf(cluster)[isAtOwner ? 0 : 1]);
         });
 
     // A link whose peer ignores pings sends no more requests of clients.
     private static void AddEvidence(TestCluster cluster)
     {
-        foreach (var link in LinksToSlowOwners(cluster))
+        foreach (var link in LinksToSlowNodes(cluster))
         {
             link.Rule = static _ => Passage.Refuse;
             link.IsSilent = true;
         }
     }
 
-    private static List<Link> LinksToSlowOwners(TestCluster cluster) =>
-        [.. cluster.OwnersOf("{t}")[1..].SelectMany(slow => Enumerable.Range(0, 5).Select(from => cluster.Link(from, slow)))];
+    // An owner and another node, neither of which leads.
+    private static int[] SideOf(TestCluster cluster) =>
+        [cluster.OwnersOf("{t}").Max(), Enumerable.Range(0, 5).Except(cluster.OwnersOf("{t}")).Max()];
+
+    private static List<Link> LinksToSlowNodes(TestCluster cluster) =>
+        [.. Enumerable.Range(0, 5).Except(SideOf(cluster)).SelectMany(slow => SideOf(cluster).Select(from => cluster.Link(from, slow)))];
 
     // As a client sends it: the node's own commands are never stale.
     private static async Task<string> AskAsync(TestCluster cluster, int node, string request) =>

@@ -146,7 +146,7 @@ public sealed class StaleReadTests
     {
         await cluster.PutAsync(0, "{t}string", "v", w: 3);
         await cluster.AskAsync(0, "sadd {t}set x");
-        await cluster.PassAsync(10);
+        await cluster.PassAsync(LogWorld.Settling);
         var side = SideOf(cluster, owner);
         cluster.Part(side);
         return side;

@@ -29,7 +29,7 @@ public sealed class UnknowingTests
 
     [Fact]
     public void An_unreadable_record_is_left_alone_and_the_other_owners_answer() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
             cluster.Nodes[0].Store.MakeUnreadable("k");
@@ -156,7 +156,7 @@ public sealed class UnknowingTests
 
     [Fact]
     public void A_write_over_a_corrupt_record_leaves_it_incomplete() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
             await cluster.Nodes[0].Store.CorruptAsync("k");
@@ -209,7 +209,7 @@ public sealed class UnknowingTests
 
     [Fact]
     public void A_blind_put_erases_nothing_after_another_owner_wrote_over_the_corrupt_record() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "acknowledged", w: 3);
             await cluster.Nodes[0].Store.CorruptAsync("k");

@@ -47,7 +47,7 @@ public sealed class WriteOutcomeTests
     [Theory]
     [MemberData(nameof(Mixtures), DisableDiscoveryEnumeration = true)]
     public void Every_combination_of_owner_replies_gives_a_truthful_outcome(Fate here, Fate one, Fate other, int w) =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             Fate[] fates = [here, one, other];
             for (var node = 0; node < 3; node++)
@@ -105,7 +105,7 @@ public sealed class WriteOutcomeTests
 
     [Fact]
     public void A_write_is_not_done_before_W_owners_have_it_on_disk() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             foreach (var node in cluster.Nodes)
             {
@@ -217,7 +217,7 @@ public sealed class WriteOutcomeTests
 
     [Fact]
     public void A_forwarded_write_whose_coordinator_refuses_is_taken_by_another() =>
-        TestCluster.Run(new ClusterShape(5), async cluster =>
+        Dynamo.Run(new ClusterShape(5), async cluster =>
         {
             var key = cluster.KeyWhere(owners => !owners.Contains(0));
             var owners = cluster.OwnersOf(key);
@@ -286,7 +286,7 @@ public sealed class WriteOutcomeTests
 
     [Fact]
     public void The_answer_names_the_durability_that_was_asked_for_and_every_owner_gives_it() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             var done = Assert.IsType<WriteOutcome.Done>(
                 await cluster[0].PutAsync("k", TestCluster.Value("v"), new WriteOptions { Durability = WriteDurability.Os, W = 3 })
@@ -301,7 +301,7 @@ public sealed class WriteOutcomeTests
     private static void Fill(TestCluster cluster, int node)
     {
         cluster.Nodes[node].Store.Writable = StoreWrite.Full;
-        cluster.Nodes[node].Store.Rule = static _ => StoreWrite.Full;
+        cluster.Nodes[node].Store.Rule = static batch => batch.MakesRoom ? StoreWrite.Done : StoreWrite.Full;
     }
 
     private static void Prepare(TestCluster cluster, int node, Fate fate)

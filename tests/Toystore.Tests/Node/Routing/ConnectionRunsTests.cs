@@ -4,7 +4,7 @@ using Toystore.Tests.Node.Collections;
 namespace Toystore.Tests.Node.Routing;
 
 /// <summary>
-/// In these pipelines, a bar ends a run. A request with <c>~</c> takes the way of quorums, one with <c>!</c> has to be alone on its keys, and
+/// In these pipelines, a bar ends a run. A request with <c>~</c> is a quorum request, one with <c>!</c> has to be alone on its keys, and
 /// a star marks a <c>GET</c> that is sent as an operation.
 /// </summary>
 public sealed class ConnectionRunsTests

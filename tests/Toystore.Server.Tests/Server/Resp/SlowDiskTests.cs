@@ -1,12 +1,11 @@
-using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Server.Resp;
 
-/// <summary>Atomic operations and transactions that join the queue of their slot, at a node with the only copy of all keys.</summary>
-public sealed class SlotQueueTests : IAsyncLifetime
+/// <summary>The order of pipelined operations and transactions that pile up behind the disk of a single node.</summary>
+public sealed class SlowDiskTests : IAsyncLifetime
 {
     private const int IncrementCount = 20;
 
@@ -19,59 +18,37 @@ public sealed class SlotQueueTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _node = await MemoryNodes.StartAloneAsync(_store, "started", static options =>
-        {
-            options.InitialOrder = CommandOrder.Slot;
-            options.Policies = [new PolicyOptions { Prefix = "count:", Policy = "counters" }];
-        });
+            options.Policies = [new PolicyOptions { Prefix = "count:", Policy = "counters" }]
+        );
         _server = new RespServer(store: _node, node: _node, time: TimeProvider.System);
     }
 
     public async ValueTask DisposeAsync() => await _node.DisposeAsync();
 
     [Fact]
-    public async Task Atomic_operations_share_a_write_and_hold_up_nothing()
+    public async Task Atomic_operations_keep_their_order()
     {
         await using var client = _server.Connect();
-        await SendWhileHeldAsync(client, $"{Increments("k")}; EXPIRE k 100; SET last 1", "last");
+        await SendWhileHeldAsync(client, $"{Increments("k")}; EXPIRE k 100; SET last 1");
         Assert.Equal($"{Counts()}; :1; +OK", await RepliesAsync(client, IncrementCount + 2));
-        Assert.InRange(WritesOf("k"), 1, 2);
     }
 
     [Theory]
     [InlineData("count:k", "0 0")]
     [InlineData("k", "1 1")]
-    public async Task Updates_of_merging_counters_and_those_with_their_own_quorums_bypass_the_queue(string key, string quorums)
+    public async Task Updates_of_merging_counters_and_those_with_their_own_quorums_keep_their_order(string key, string quorums)
     {
         await using var client = _server.Connect();
         Assert.Equal("+OK", await client.AskAsync($"TOY.CONSISTENCY {quorums}"));
-        await SendWhileHeldAsync(client, $"MULTI; SET {key} 0; EXEC; {Increments(key)}", key);
+        await SendWhileHeldAsync(client, $"MULTI; SET {key} 0; EXEC; {Increments(key)}");
         Assert.Equal($"+OK; +QUEUED; [+OK]; {Counts()}", await RepliesAsync(client, 3 + IncrementCount));
-        Assert.Equal(1 + IncrementCount, WritesOf(key));
-    }
-
-    // The store of this door has no keys, so only the queue finds any.
-    [Fact]
-    public async Task A_plain_write_goes_straight_to_the_leader_only_if_this_node_holds_a_collection_there()
-    {
-        var store = new RecordingToystore();
-        var large = new string('x', 40_000); // too large for a batch of the node
-        var server = new RespServer(store: store, node: _node, time: TimeProvider.System);
-        await using var client = server.Connect();
-        await using var other = server.Connect(); // a request that follows a job closely becomes one, too
-        Assert.Equal(":1", await client.AskAsync("SADD set a"));
-        Assert.Equal(":1", await client.AskAsync("EXPIRE set 100"));
-        Assert.Equal(":1", await client.AskAsync("DEL set"));
-        Assert.Equal("+OK", await other.AskAsync($"SET started {large}"));
-        Assert.Equal(large, store["started"]);
-        Assert.Equal(":1", await client.AskAsync("EXPIRE started 100"));
     }
 
     [Fact]
-    public async Task Transactions_are_under_way_together_with_other_requests()
+    public async Task Transactions_and_other_requests_keep_their_order()
     {
         await using var client = _server.Connect();
-        Assert.Equal(":1", await client.AskAsync("INCR first")); // a connection's first job waits for plain requests of all slots
-        await SendWhileHeldAsync(client, "SET a 1; MULTI; INCR b; PUBLISH news b; EXEC; MULTI; GET b; EXEC; SET last 1", "last");
+        await SendWhileHeldAsync(client, "SET a 1; MULTI; INCR b; PUBLISH news b; EXEC; MULTI; GET b; EXEC; SET last 1");
         Assert.Equal("+OK; +OK; +QUEUED; +QUEUED; [:1 :0]; +OK; +QUEUED; [1]; +OK", await RepliesAsync(client, 9));
     }
 
@@ -83,26 +60,25 @@ public sealed class SlotQueueTests : IAsyncLifetime
     public async Task A_transaction_keeps_its_place_among_the_requests_of_its_keys(string requests, string replies)
     {
         await using var client = _server.Connect();
-        await SendWhileHeldAsync(client, requests, "k");
+        await SendWhileHeldAsync(client, requests);
         Assert.Equal(replies, await RepliesAsync(client, 4));
     }
 
-    // The pushes are more than a batch, so that the last ones are still in the queue when the transaction comes.
     [Fact]
     public async Task A_transaction_across_slots_keeps_its_place_among_the_requests_of_each()
     {
         await using var client = _server.Connect();
         var pushes = string.Join("; ", Enumerable.Repeat("RPUSH k a", 300));
-        await SendWhileHeldAsync(client, $"{pushes}; MULTI; LLEN k; RPUSH other b; EXEC; LLEN other", "k");
+        await SendWhileHeldAsync(client, $"{pushes}; MULTI; LLEN k; RPUSH other b; EXEC; LLEN other");
         Assert.EndsWith(":300; +OK; +QUEUED; +QUEUED; [:300 :1]; :1", await RepliesAsync(client, 305), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_watched_transaction_is_under_way_together_with_the_next_watch()
+    public async Task A_watched_transaction_may_be_followed_by_the_next_watch()
     {
         await using var client = _server.Connect();
         Assert.Equal("+OK", await client.AskAsync("WATCH a"));
-        await SendWhileHeldAsync(client, "MULTI; PUBLISH news a; INCR a; EXEC; WATCH b; GET b; SET other 1; UNWATCH", "other");
+        await SendWhileHeldAsync(client, "MULTI; PUBLISH news a; INCR a; EXEC; WATCH b; GET b; SET other 1; UNWATCH");
         Assert.Equal("+OK; +QUEUED; +QUEUED; [:0 :1]; +OK; $-1; +OK; +OK", await RepliesAsync(client, 8));
     }
 
@@ -115,7 +91,7 @@ public sealed class SlotQueueTests : IAsyncLifetime
     {
         await using var client = _server.Connect();
         Assert.Equal("+OK", await client.AskAsync("WATCH k"));
-        await SendWhileHeldAsync(client, requests, requests.Split(' ')[1]);
+        await SendWhileHeldAsync(client, requests);
         Assert.Equal(replies, await RepliesAsync(client, replies.Split(';').Length));
     }
 
@@ -139,8 +115,6 @@ public sealed class SlotQueueTests : IAsyncLifetime
 
     private static string Lines(string requests) => requests.Replace("; ", "\r\n", StringComparison.Ordinal) + "\r\n";
 
-    private static bool Has(StoreBatch batch, string key) => batch.Changes.ToArray().Any(change => change.Key.Key == key);
-
     private static async Task<string> RepliesAsync(RespClient client, int count)
     {
         var replies = new List<string>();
@@ -152,13 +126,11 @@ public sealed class SlotQueueTests : IAsyncLifetime
         return string.Join("; ", replies);
     }
 
-    private int WritesOf(string key) => _store.Asked.ToArray().Count(asked => Has(asked.Batch, key));
-
-    // Makes an atomic operation of the second client wait for one of the first. No write ends before the disk has been given this key.
-    private async Task SendWhileHeldAsync(RespClient client, string requests, string until)
+    // No write ends before all requests have been sent, and the disk has been asked for one.
+    private async Task SendWhileHeldAsync(RespClient client, string requests)
     {
         var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _store.WhenAsked = batch => _ = Has(batch, until) && asked.TrySetResult();
+        _store.WhenAsked = _ => asked.TrySetResult();
         _store.HoldWrites();
         await client.SendAsync(Lines(requests));
         try
