@@ -336,7 +336,7 @@ internal sealed class Ways(
             var reading = await ReadOwnersAsync(cluster, key, covering, sloppy: !isStrict, deadline);
 
             // The owners that are out of reach have not taken it either. Of the others, one that is being refilled answers no read.
-            var lacksOwners = reach.LacksReaders(cluster, slot, reading is { Answers: > 0, Transient: null } ? copies : covering);
+            var lacksOwners = reach.LacksReaders(cluster, slot, reading.Transient is null ? copies : covering);
             if (reading.Container is null && !isStrict && covering > 1 && lacksOwners)
             {
                 covering--;

@@ -103,7 +103,7 @@ internal sealed class LocalElements(IStore store, Replica replica, SlotFloors fl
         var floor = floors[Slot.Of(collection)];
         var (keys, next) = await KeysAsync(ElementKeys.PrefixOf(collection), from);
         var left = new Queue<Key>(keys);
-        var page = new Page(isWanted: null, wantsValues: true) { RemovalsAbove = floor };
+        var page = new Page(isWanted: null) { RemovalsAbove = floor };
         await store.ShowKeysAsync(page.UntilFull(left), page.See, CancellationToken.None);
         var records = await page.NextAsync(replica);
         if (page.HasUnread)
@@ -121,35 +121,6 @@ internal sealed class LocalElements(IStore store, Replica replica, SlotFloors fl
             : left.TryPeek(out var key) ? key.Span.ToArray()
             : next
         );
-    }
-
-    /// <summary>Returns the next records of a collection, to compare them with those of other owners.</summary>
-    /// <exception cref="StoreException">The disk could not be read.</exception>
-    public async ValueTask<PeerReply.Keys> PageAsync(PeerRequest.ScanElements scan)
-    {
-        var (keys, next) = await KeysAsync(ElementKeys.PrefixOf(scan.Key), scan.From);
-        var page = new Page(isWanted: null, wantsValues: false) { RemovalsAbove = scan.ListsRemovals ? floors[Slot.Of(scan.Key)] : null };
-        await store.ShowKeysAsync(keys, page.See, CancellationToken.None);
-        var held = await page.NextAsync(replica);
-        return next is null ? new PeerReply.Keys(held, null) : PeerReply.Keys.UpTo(held, keys[^1]);
-    }
-
-    /// <summary>Answers another owner that compares a collection.</summary>
-    public async ValueTask<PeerReply> AnswerAsync(PeerRequest.ScanElements scan)
-    {
-        if (replica.Known?.Knows(Slot.Of(scan.Key)) == false)
-        {
-            return new PeerReply.Failed("it may have lost some keys of the slot");
-        }
-
-        try
-        {
-            return await PageAsync(scan);
-        }
-        catch (StoreException problem)
-        {
-            return new PeerReply.Failed(problem.Message);
-        }
     }
 
     private static StoreException NoNames() => new("This node is still building its index of key names, as it does after an upgrade.");
@@ -226,7 +197,7 @@ internal sealed class LocalElements(IStore store, Replica replica, SlotFloors fl
         {
             for (Key? after = null; ; )
             {
-                var page = new Page(isWanted, wantsValues: true);
+                var page = new Page(isWanted);
                 var seen = await store.ShowAsync(place, after, end, PageRecords, PageBytes, page.See, CancellationToken.None);
                 await PassOnAsync(page, take);
                 if (seen is not { } reached)
@@ -249,7 +220,7 @@ internal sealed class LocalElements(IStore store, Replica replica, SlotFloors fl
         var left = new Queue<Key>(keys);
         do
         {
-            var page = new Page(isWanted: null, wantsValues: true);
+            var page = new Page(isWanted: null);
             await store.ShowKeysAsync(page.UntilFull(left), page.See, CancellationToken.None);
             await PassOnAsync(page, take);
         } while (left.Count > 0);
@@ -264,7 +235,7 @@ internal sealed class LocalElements(IStore store, Replica replica, SlotFloors fl
     }
 
     // Collects the shown records that have an element, or may have one. `isWanted` selects them by key; null takes all.
-    private sealed class Page(Func<ReadOnlySpan<byte>, bool>? isWanted, bool wantsValues)
+    private sealed class Page(Func<ReadOnlySpan<byte>, bool>? isWanted)
     {
         private readonly Queue<Key> _unread = []; // large or damaged
         private List<HeldKey> _found = [];
@@ -294,10 +265,7 @@ internal sealed class LocalElements(IStore store, Replica replica, SlotFloors fl
             }
 
             var key = new StoreKey(place.Area, place.Slot, Key.From(name.ToArray()));
-            var isRead = wantsValues
-                ? RecordFormat.TryDecode(key, bytes.ToArray(), out var container, out var flags)
-                : RecordFormat.TryDecodeWithoutValues(key, bytes, out container, out flags);
-            if (!isRead || flags != RecordFlags.None)
+            if (!RecordFormat.TryDecode(key, bytes.ToArray(), out var container, out var flags) || flags != RecordFlags.None)
             {
                 _unread.Enqueue(key.Key);
             }
@@ -313,7 +281,7 @@ internal sealed class LocalElements(IStore store, Replica replica, SlotFloors fl
             foreach (var key in UntilFull(_unread))
             {
                 var held = await replica.ReadRecordAsync(key, CancellationToken.None);
-                Add(new HeldKey(key, wantsValues ? held.Container : held.Container.WithoutValues(), held.Unknowing));
+                Add(new HeldKey(key, held.Container, held.Unknowing));
             }
 
             var found = _found;
@@ -325,7 +293,7 @@ internal sealed class LocalElements(IStore store, Replica replica, SlotFloors fl
         private void Add(HeldKey held)
         {
             _found.Add(held);
-            foreach (var version in wantsValues ? held.Container.Siblings : [])
+            foreach (var version in held.Container.Siblings)
             {
                 _bytes += version.Value.Length;
             }

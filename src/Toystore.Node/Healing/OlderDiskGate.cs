@@ -62,7 +62,7 @@ internal sealed class OlderDiskGate(
         {
             PeerRequest.OfCut => true,
             PeerRequest.ReadContainer or PeerRequest.ReadDigest => true,
-            PeerRequest.ScanElements or PeerRequest.ScanKeys or PeerRequest.ScanNames or PeerRequest.ScanSlots => true,
+            PeerRequest.ScanKeys or PeerRequest.ScanNames or PeerRequest.ScanSlots => true,
             PeerRequest.Rounds(var message) => RoundsCodec.ReadRequest(message) is RoundsRequest.Begin,
             _ => false,
         };

@@ -41,32 +41,6 @@ internal abstract partial record PeerRequest
         }
     }
 
-    /// <summary>
-    /// Asks an owner for the records of a collection that have an element, without their values, in the order of their keys from
-    /// <paramref name="From"/> on. <paramref name="ListsRemovals"/>: true for the tombstones above the floor too. Answered by
-    /// <see cref="PeerReply.Keys"/>.
-    /// </summary>
-    public sealed record ScanElements(Key Key, ReadOnlyMemory<byte> From, bool ListsRemovals) : PeerRequest
-    {
-        internal override FrameType Type => FrameType.ScanElements;
-
-        internal override long PayloadBound => Key.Length + From.Length;
-
-        internal override string SpanName => "replica.list";
-
-        internal override void Write(FrameWriter to)
-        {
-            to.Key(Key);
-            to.Bytes(From.Span);
-            if (ListsRemovals)
-            {
-                to.Bool(true);
-            }
-        }
-
-        internal static PeerRequest Parse(ref ByteReader from) => new ScanElements(from.Key(), from.Bytes(), !from.IsAtEnd && from.Bool());
-    }
-
     /// <summary>Asks the receiver to run an operation without the log. Answered by <see cref="PeerReply.Merged"/>.</summary>
     /// <param name="Slot">The slot in which it writes.</param>
     /// <param name="Operation">The operation.</param>

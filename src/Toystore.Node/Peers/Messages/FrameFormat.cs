@@ -150,9 +150,6 @@ internal enum FrameType : byte
     /// <summary><see cref="PeerRequest.StoreTogether"/>.</summary>
     StoreTogether = 26,
 
-    /// <summary><see cref="PeerRequest.ScanElements"/>.</summary>
-    ScanElements = 27,
-
     /// <summary><see cref="PeerRequest.Merge"/>.</summary>
     Merge = 28,
 

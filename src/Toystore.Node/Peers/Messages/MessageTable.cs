@@ -40,7 +40,6 @@ internal static class MessageTable
         new(FrameType.AskScripts, PeerRequest.Scripts.Parse),
         new(FrameType.SentinelClient, PeerRequest.SentinelClient.Parse),
         new(FrameType.StoreTogether, PeerRequest.StoreTogether.Parse) { KeepsBytes = true },
-        new(FrameType.ScanElements, PeerRequest.ScanElements.Parse),
         new(FrameType.Merge, PeerRequest.Merge.Parse) { KeepsBytes = true },
         new(FrameType.AskAccess, PeerRequest.AskAccess.Parse),
         new(FrameType.ScanSlots, PeerRequest.ScanSlots.Parse) { KeepsBytes = true },

@@ -55,18 +55,6 @@ public sealed partial class AfterFallbackTests
         });
 
     [Fact]
-    public void Leaders_stop_comparing_once_a_majority_has_written_the_head() =>
-        Run("sadd {t} a b", "sadd {t} c", async (cluster, owners) =>
-        {
-            cluster.Heal();
-            Assert.Equal("1", await cluster.AskAsync(owners[0], "expire {t} 1000"));
-            await cluster.PassAsync(10_000);
-            cluster.Fabric.Sent.Clear();
-            Assert.Equal("3", await AskPairAsync(cluster, owners[1], owners[2], "scard {t}"));
-            Assert.DoesNotContain(cluster.Fabric.Sent, static sent => sent.Request is PeerRequest.ScanElements);
-        });
-
-    [Fact]
     public void An_element_that_arrives_without_its_head_is_shown_by_a_leader_that_never_got_it() =>
         RunWithArrival(
             async (cluster, owners) =>

@@ -70,45 +70,6 @@ public sealed class LoadingTests
             }
         );
 
-    // Each link takes one call for elements in 5 ms, as if other loads had filled it.
-    [Fact]
-    public void A_collection_is_loaded_through_links_that_take_few_calls() =>
-        Unpacked.Run(
-            async (cluster, owners) =>
-            {
-                await cluster.PassAsync(3000);
-                cluster.Part(owners[0]);
-                Assert.Equal("20", await cluster.AskAsync(owners[1], $"sadd {{t}} {Members(20)}"));
-                cluster.Heal();
-                foreach (var other in owners[1..])
-                {
-                    var last = cluster.Time.GetTimestamp();
-                    cluster.Link(other, owners[0]).Rule = static _ => Passage.Refuse; // no hints
-                    cluster.Link(owners[0], other).Rule = request =>
-                    {
-                        if (request is PeerRequest.Rounds)
-                        {
-                            return Passage.Refuse;
-                        }
-
-                        if (request is PeerRequest.ScanElements || (request is PeerRequest.ReadContainer read && read.Key != (Key)"{t}"))
-                        {
-                            if (cluster.Time.GetElapsedTime(last).TotalMilliseconds < 5)
-                            {
-                                return Passage.Overload;
-                            }
-
-                            last = cluster.Time.GetTimestamp();
-                        }
-
-                        return Passage.Deliver;
-                    };
-                }
-
-                Assert.Equal("20", await cluster.AskAsync(owners[0], "scard {t}"));
-            }
-        );
-
     [Fact]
     public void A_damaged_element_is_read_from_the_other_owners() =>
         Unpacked.Run(
@@ -126,7 +87,7 @@ public sealed class LoadingTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_large_collection_is_loaded_by_a_scan_of_its_slot_unless_a_block_is_damaged(bool isDamaged) =>
+    public void A_large_collection_is_loaded_whole_even_if_a_block_is_damaged(bool isDamaged) =>
         Unpacked.Run(
             async (cluster, owners) =>
             {
@@ -137,15 +98,12 @@ public sealed class LoadingTests
                 await cluster.StartAsync(owners[0]);
                 await cluster.PassAsync(3000);
                 var store = cluster.Nodes[cluster.Leader()].Store;
-                var listings = 0;
-                store.Naming = () => Task.FromResult(listings++);
                 if (isDamaged)
                 {
                     store.SpoilBlockOf(Added.Key);
                 }
 
                 Assert.Equal("7001", await cluster.AskAsync(owners[0], "scard {t}"));
-                Assert.Equal(isDamaged, listings > 1);
             }
         );
 

@@ -7,7 +7,7 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Insight;
 
-/// <summary>The slow log, on a virtual clock. The client's node does not lead the key.</summary>
+/// <summary>The slow log, on a virtual clock. The client's node does not lead.</summary>
 public sealed class SlowLogTests
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
@@ -21,7 +21,7 @@ public sealed class SlowLogTests
     public void A_slow_link_to_the_leader_counts_as_leader() => TestCluster.Run(Shape, async cluster =>
         {
             var key = await WarmKeyAsync(cluster);
-            cluster.Link(0, 1).DelayOf = static request => TimeSpan.FromMilliseconds(request is PeerRequest.RunBatch ? 100 : 0);
+            cluster.Link(2, 0).DelayOf = static request => TimeSpan.FromMilliseconds(request is PeerRequest.RunBatch ? 100 : 0);
             await AddAsync(cluster, key);
             await AssertSpentOnAsync(cluster, key, "leader");
         });
@@ -52,11 +52,11 @@ public sealed class SlowLogTests
         {
             var key = await WarmKeyAsync(cluster);
             await cluster.AskAsync(0, $"SADD {key} {string.Join(' ', Enumerable.Range(0, 600))}");
-            await cluster.StopAsync(1);
-            await cluster.StartAsync(1);
+            await cluster.StopAsync(0);
+            await cluster.StartAsync(0);
             await cluster.PassAsync(15_000);
             var slowDisk = cluster.PassAsync(milliseconds);
-            cluster.Nodes[1].Store.Naming = () => slowDisk;
+            cluster.Nodes.ForEach(node => node.Store.Naming = () => slowDisk);
             await AddAsync(cluster, key);
             await AssertSpentOnAsync(cluster, key, "load");
         });
@@ -89,20 +89,20 @@ public sealed class SlowLogTests
 
     private static async Task<Key> WarmKeyAsync(TestCluster cluster)
     {
-        var key = cluster.KeyWhere(static owners => owners[0] == 1);
-        await cluster.AskAsync(0, $"SADD {key} first");
+        Key key = "key";
+        await cluster.AskAsync(2, $"SADD {key} first");
         await cluster.PassAsync(100);
         return key;
     }
 
     private static async Task AssertSpentOnAsync(TestCluster cluster, Key key, string part)
     {
-        var slow = Assert.Single((await cluster.Nodes[2].Engine.Insight.SlowAsync(null, Hour, 10, default)).Commands);
-        Assert.Equal((key.ToString(), "n1", "embedded"), (slow.Key, slow.Node, slow.Client.Protocol));
+        var slow = Assert.Single((await cluster.Nodes[1].Engine.Insight.SlowAsync(null, Hour, 10, default)).Commands);
+        Assert.Equal((key.ToString(), "n3", "embedded"), (slow.Key, slow.Node, slow.Client.Protocol));
         Assert.Equal(part, Assert.Single(slow.MainParts()).Name);
     }
 
-    private ObservedStore ClientOf(TestCluster cluster) => new(cluster[0], _activities[cluster.Nodes[0].Clock], cluster.Nodes[0].Clock);
+    private ObservedStore ClientOf(TestCluster cluster) => new(cluster[2], _activities[cluster.Nodes[2].Clock], cluster.Nodes[2].Clock);
 
     private async Task AddAsync(TestCluster cluster, Key key) =>
         Assert.IsType<ElementWriteOutcome.Done>(

@@ -281,7 +281,9 @@ internal static class PeerGen
             )
             .Array[1, 4]
             .Select(each => (PeerRequest)new PeerRequest.StoreTogether(each)),
-        Gen.Select(Key, Bytes, Gen.Bool, (key, from, removals) => (PeerRequest)new PeerRequest.ScanElements(key, from, removals)),
+        Gen.Select(Slots, Bytes, Gen.Bool, Gen.Bool, (slot, operation, isInRegion, acceptsStale) =>
+            (PeerRequest)new PeerRequest.Merge(slot, operation, isInRegion, acceptsStale)
+        ),
         Key.Select(key => (PeerRequest)new PeerRequest.ReadContainer(key)),
         Gen.Select(Gen.Enum<ChannelKind>(), Bytes, Bytes, (kind, channel, message) =>
             (PeerRequest)new PeerRequest.Publish(kind, channel, message)
@@ -371,6 +373,7 @@ internal static class PeerGen
             (PeerReply)new PeerReply.Channels([.. names.Select(name => new ChannelCount(name, listeners))])
         ),
         Bytes.Select(bytes => (PeerReply)new PeerReply.OfLog(bytes)),
+        Bytes.Select(bytes => (PeerReply)new PeerReply.Merged(bytes)),
         Bytes.Select(bytes => (PeerReply)new PeerReply.Watch(bytes)),
         Bytes.Select(bytes => (PeerReply)new PeerReply.Caches(bytes)),
         Bytes.Select(bytes => (PeerReply)new PeerReply.Insight(bytes)),

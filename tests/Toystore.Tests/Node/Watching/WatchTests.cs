@@ -83,8 +83,7 @@ public sealed class WatchTests
                         ? Passage.Refuse
                         : Passage.Deliver
             );
-            await cluster.PutAsync(2, cluster.KeyOf(2, 3, 4), "ends the waiting polls");
-            await first.TakeAsync(1000);
+            await cluster.PassAsync(60_000); // until the waiting polls have ended
             await cluster.PutAsync(2, key, "v");
             Assert.Empty(await first.TakeAsync(10 * 60_000));
             first.Dispose();
