@@ -286,6 +286,10 @@ public sealed record NodeStatus(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? LaggingOwners { get; init; }
 
+    /// <summary>The node's part of <see cref="HintsReport.SecondsBehind"/>: on itself, and as the leader on all owners.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, double>? SecondsBehind { get; init; }
+
     /// <summary>The address of the node's Redis Sentinel; null if it has none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Sentinel { get; init; }
@@ -413,7 +417,19 @@ public sealed record SlotRange(int First, int Last, IReadOnlyList<string> Owners
 /// <summary>The hints that wait for their owners, as <c>toystore hints</c> and <c>GET /v1/cluster/hints</c> show them.</summary>
 /// <param name="Kept">The hints, by holder, then by owner; empty if every owner has received all its writes.</param>
 /// <param name="Unknown">Members that did not answer, or still count their hints: they may keep some too.</param>
-public sealed record HintsReport(IReadOnlyList<KeptHints> Kept, IReadOnlyList<string> Unknown);
+public sealed record HintsReport(IReadOnlyList<KeptHints> Kept, IReadOnlyList<string> Unknown)
+{
+    /// <summary>
+    /// The members whose copies lack committed records of the log, or have writes that the log lacks: by id, the age of the oldest such
+    /// write, in seconds. Null if there are none.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, double>? SecondsBehind { get; init; }
+
+    /// <summary>The ids of the members that are further behind than writes under way explain.</summary>
+    internal IEnumerable<string> Behind =>
+        SecondsBehind?.Where(static each => each.Value > 2).Select(static each => each.Key).Order(StringComparer.Ordinal).ToList() ?? [];
+}
 
 /// <summary>The hints that one member keeps for one owner.</summary>
 /// <param name="Holder">The member that keeps the hints.</param>

@@ -183,7 +183,7 @@ internal static class DrainCommand
             }
         }
 
-        foreach (var target in hints.Kept.Select(kept => kept.Target).Distinct().Order(StringComparer.Ordinal))
+        foreach (var target in hints.Kept.Select(kept => kept.Target).Union(hints.Behind).Order(StringComparer.Ordinal))
         {
             yield return $"{target} has not yet received all the writes that it missed (`toystore hints wait`)";
         }

@@ -5,7 +5,7 @@ namespace Toystore.Cli.Commands;
 
 /// <summary>
 /// <c>toystore hints</c>: shows the hints that members keep for owners that missed writes. <c>toystore hints wait</c> returns when they are
-/// delivered.
+/// delivered, and the copies have caught up with the log.
 /// </summary>
 internal static class HintsCommand
 {
@@ -45,7 +45,8 @@ internal static class HintsCommand
     {
         var command = new Command(
             "wait",
-            "Wait until all current hints have been delivered. --timeout limits the wait; exit code 4 if it expires."
+            "Wait until all current hints have been delivered, and all members have caught up with the log. --timeout limits the wait; "
+                + "exit code 4 if it expires."
         );
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
@@ -56,7 +57,8 @@ internal static class HintsCommand
             while (true)
             {
                 var passed = time.GetElapsedTime(begun);
-                if (!report.Kept.Any(kept => kept.OldestSeconds >= passed.TotalSeconds) && report.Unknown.Count == 0)
+                var ages = report.Kept.Select(static kept => kept.OldestSeconds).Concat(report.SecondsBehind?.Values ?? []);
+                if (!ages.Any(seconds => seconds >= passed.TotalSeconds) && report.Unknown.Count == 0)
                 {
                     var document = new { Outcome = "done", Seconds = passed.TotalSeconds };
                     await terminal.PrintAsync(parsed.GetValue(shared.Json), document, "All hints have been handed off.");
@@ -84,10 +86,11 @@ internal static class HintsCommand
     private static string Sentence(HintsReport report)
     {
         var unknown = report.Unknown.Count == 0 ? "" : $" {string.Join(", ", report.Unknown)} did not answer.";
+        var behind = report.Behind.Any() ? $" Not yet in step with the log: {string.Join(", ", report.Behind)}." : "";
         return report.Kept.Count == 0
-            ? $"No node keeps hints: as far as is known, every owner has received all its writes.{unknown}"
+            ? $"No node keeps hints{(behind.Length > 0 ? "" : ": as far as is known, every owner has received all its writes")}.{behind}{unknown}"
             : FormattableString.Invariant(
-                $"{report.Kept.Sum(kept => kept.Count)} {Figures.Plural(report.Kept.Sum(kept => kept.Count), "hint")} waiting for {string.Join(", ", report.Kept.Select(kept => kept.Target).Distinct().Order(StringComparer.Ordinal))}.{unknown}"
+                $"{report.Kept.Sum(kept => kept.Count)} {Figures.Plural(report.Kept.Sum(kept => kept.Count), "hint")} waiting for {string.Join(", ", report.Kept.Select(kept => kept.Target).Distinct().Order(StringComparer.Ordinal))}.{behind}{unknown}"
             );
     }
 }

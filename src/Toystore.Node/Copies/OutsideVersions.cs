@@ -244,6 +244,18 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
         }
     }
 
+    /// <summary>Returns the age of the oldest listed version that the disk can read; null if there is none.</summary>
+    public TimeSpan? OldestAge()
+    {
+        lock (_lock)
+        {
+            var readable = _records.Values.Where(static record => record.UnreadableUntil is null);
+            return readable.Min(static record => (long?)record.Lowest.Physical.Milliseconds) is { } oldest
+                ? TimeSpan.FromMilliseconds(Math.Max(0, mint.Now.Milliseconds - oldest))
+                : null;
+        }
+    }
+
     /// <summary>Returns the slots in which the log may lack a version up to a mark, so that their floors must not reach it.</summary>
     public SlotSet SlotsUpTo(HybridTime mark) => SlotsWith(record => record.Lowest <= mark);
 

@@ -161,6 +161,14 @@ internal sealed class Positions(IStore store, ShardCounters counters, CurrentClu
         }
     }
 
+    /// <summary>True if a copy lacks records that the log has cut. A slot that is still moving here does not count.</summary>
+    public bool HasGaps()
+    {
+        var now = cluster.Now.Whole;
+        var behind = _positions.Below(Volatile.Read(ref _cuts)).Intersect(SlotSet.OwnedBy(now.Ring, now.Self));
+        return behind.Count > 0 && behind.Slots().Any(slot => now.Ring.Placement(slot).Readable.Contains(now.Self));
+    }
+
     /// <summary>Adds the positions to the terms of an exchange that begins now.</summary>
     public ExchangeTerms AddTo(ExchangeTerms terms)
     {

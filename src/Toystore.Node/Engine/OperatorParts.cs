@@ -43,12 +43,12 @@ internal sealed class OperatorParts
         _membership = membership;
         var seams = basis.Seams;
         var cluster = basis.Cluster;
-        _log = new LogView(jobs.Log.Log, jobs.Log.Finder, cluster);
+        _log = new LogView(jobs.Log.Log, jobs.Log.Finder, copies.Outside, cluster);
         Disk = new DiskWatch(seams.Store, seams.Time);
         _settings = basis.Options.SharedValues(cluster.Now.Topology);
         _started = seams.Time.GetTimestamp();
         _vitals = new RecentVitals(() => CountVitals(jobs), seams.Time);
-        _lags = new RegionLags(cluster, requests.Coordination.Followers, copies.Hints, healing.Results, seams.Time);
+        _lags = new RegionLags(cluster, requests.Coordination.Followers, copies.Hints, healing.Results, _log, seams.Time);
         Samples = seams.Events is null
             ? null
             : new LoadHistory(basis.Counters, basis.Foreground.Latencies, seams.Store, seams.Process, seams.Time)

@@ -137,7 +137,11 @@ internal sealed class ClusterView(
             from hints in member.Node?.Hints ?? []
             select new KeptHints(member.Id, hints.Target, hints.Count, hints.Bytes, hints.OldestSeconds);
         var unknown = status.Members.Where(static member => member.Node?.Hints is null).Select(static member => member.Id);
-        return new HintsReport(kept.ToList(), unknown.ToList());
+        var behind = status
+            .Members.SelectMany(static member => member.Node?.SecondsBehind?.AsEnumerable() ?? [])
+            .GroupBy(static each => each.Key, static each => each.Value)
+            .ToDictionary(static ages => ages.Key, static ages => ages.Max());
+        return new HintsReport(kept.ToList(), unknown.ToList()) { SecondsBehind = behind.Count > 0 ? behind : null };
     }
 
     /// <inheritdoc/>

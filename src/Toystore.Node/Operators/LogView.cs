@@ -3,19 +3,23 @@ using Toystore.Core;
 using Toystore.Core.Logs;
 using Toystore.Node.Clients;
 using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
 using Toystore.Node.Logs;
 using Toystore.Node.Running;
 
 namespace Toystore.Node.Operators;
 
 /// <summary>The log as this node sees it, for operators and for clients that want its leader. Safe to call from any thread.</summary>
-internal sealed class LogView(ReplicatedLog log, LeaderFinder finder, CurrentCluster cluster)
+internal sealed class LogView(ReplicatedLog log, LeaderFinder finder, OutsideVersions outside, CurrentCluster cluster)
 {
     /// <inheritdoc cref="LeaderFinder.IsSilent"/>
     public bool IsLeaderSilent => finder.IsSilent;
 
     /// <inheritdoc cref="NodeStatus.Leader"/>
     public string? OwnLeader => log.Tenure is not null && !log.IsLeading ? null : log.Leader?.Node.ToString();
+
+    /// <summary>The committed records that each owner lacks; none unless this node leads.</summary>
+    public IEnumerable<OwedWrites> Owed => Tenure?.Owed ?? [];
 
     private Tenure? Tenure => log.Tenure as Tenure;
 
@@ -41,15 +45,18 @@ internal sealed class LogView(ReplicatedLog log, LeaderFinder finder, CurrentClu
     public NodeStatus AddTo(NodeStatus status)
     {
         var now = cluster.Now;
-        if (now.Electorate?.Voters.Members.Contains(now.Self) != true)
+        var isVoter = now.Electorate?.Voters.Members.Contains(now.Self) == true;
+        var behind = Owed.ToDictionary(static owed => owed.Owner.ToString(), static owed => owed.Age.TotalSeconds);
+        if (outside.OldestAge() is { } age)
         {
-            return status;
+            behind[now.Self.ToString()] = Math.Max(age.TotalSeconds, behind.GetValueOrDefault(now.Self.ToString()));
         }
 
         return status with
         {
-            Leader = OwnLeader,
-            CannotVote = log.Readiness != Readiness.Ready,
+            Leader = isVoter ? OwnLeader : null,
+            CannotVote = isVoter && log.Readiness != Readiness.Ready,
+            SecondsBehind = behind.Count > 0 ? behind : null,
             LaggingOwners = Tenure?.LaggingOwners is [_, ..] owners ? NamesOf(owners) : null,
         };
     }

@@ -7,12 +7,16 @@ using Toystore.Node.Requests;
 
 namespace Toystore.Node.Operators;
 
-/// <summary>Adds up the writes that this node owes each other region: those on their way, its hints, and those left to repair.</summary>
+/// <summary>
+/// Adds up the writes that this node owes each other region: those on their way, its hints, those left to repair, and as the leader the
+/// log's records.
+/// </summary>
 internal sealed class RegionLags(
     CurrentCluster current,
     Followers followers,
     HintStore hintStore,
     ExchangeResults exchanges,
+    LogView log,
     TimeProvider time
 )
 {
@@ -31,13 +35,18 @@ internal sealed class RegionLags(
             .Concat(hintStore.Tallies().Select(tally => new OwedWrites(tally.Target, tally.Count, tally.AgeAt(now))))
             .Concat(exchanges.Unrepaired())
             .ToLookup(writes => cluster.Topology.RegionOf(writes.Owner));
+        var logged = log.Owed.ToLookup(writes => cluster.Topology.RegionOf(writes.Owner));
+
+        // A quorum write of a global key is in both.
         return
         [
             .. from region in cluster.Topology.Regions.All
             where region.Name != cluster.Region
-            let oldest = owed[region.Name].Select(static writes => writes.Age).DefaultIfEmpty().Max()
-            select new RegionLag(region.Name, owed[region.Name].Sum(static writes => writes.Count), oldest.TotalSeconds),
+            let oldest = owed[region.Name].Concat(logged[region.Name]).Select(static writes => writes.Age).DefaultIfEmpty().Max()
+            select new RegionLag(region.Name, Math.Max(CountOf(owed[region.Name]), CountOf(logged[region.Name])), oldest.TotalSeconds),
         ];
+
+        static long CountOf(IEnumerable<OwedWrites> all) => all.Sum(static writes => writes.Count);
     }
 
     /// <summary>Registers the metrics; docs/operations/monitoring.md explains each.</summary>

@@ -111,7 +111,7 @@ internal sealed class Owner(
             positions.NoteCuts(cuts);
         }
 
-        return new OwnerAnswer.Stored(isDone, store.Writable == StoreWrite.Full, _process + (ulong)losses);
+        return new OwnerAnswer.Stored(isDone, store.Writable == StoreWrite.Full, _process + (ulong)losses, positions.HasGaps());
     }
 
     // Most records simply replace the one version that their copy has, and need not be decoded for that.

@@ -178,7 +178,7 @@ internal abstract record OwnerAnswer
         var from = new ByteReader(bytes);
         OwnerAnswer answer = (Kind)from.U8((int)Kind.Votes) switch
         {
-            Kind.Stored => new Stored(from.Bool(), from.Bool(), from.U64()),
+            Kind.Stored => new Stored(from.Bool(), from.Bool(), from.U64(), from.Bool()),
             Kind.Reported => new Reported(SlotNumbers.Read(ref from)),
             Kind.Copies => new Copies(from.Items(from.Count(bytesEach: 1), static (ref each) => each.Bool() ? each.Container() : null)),
             Kind.Elements => new Elements(from.Items(from.Count(bytesEach: 4), RecordPart.ReadRecord), from.Counted()),
@@ -202,6 +202,7 @@ internal abstract record OwnerAnswer
                 to.Bool(stored.IsDone);
                 to.Bool(stored.IsFull);
                 to.U64(stored.Life);
+                to.Bool(stored.HasGaps);
                 break;
             case Reported reported:
                 to.U8((byte)Kind.Reported);
@@ -293,7 +294,8 @@ internal abstract record OwnerAnswer
     /// <param name="IsDone">True if they are synced.</param>
     /// <param name="IsFull">True if the disk has only its reserve left.</param>
     /// <param name="Life">A number that changes whenever the owner restarts or loses positions, and so needs all records again.</param>
-    public sealed record Stored(bool IsDone, bool IsFull, ulong Life) : OwnerAnswer;
+    /// <param name="HasGaps">See <see cref="Positions.HasGaps"/>.</param>
+    public sealed record Stored(bool IsDone, bool IsFull, ulong Life, bool HasGaps) : OwnerAnswer;
 
     /// <summary>The positions that the owner's disk has.</summary>
     public sealed record Reported(SlotNumbers Positions) : OwnerAnswer;

@@ -37,6 +37,7 @@ internal sealed class RecordStream(
     private StreamState _state;
     private bool _needsCuts = true;
     private bool _hasSaidFull;
+    private bool _hasGaps;
 
     private enum StreamState
     {
@@ -48,6 +49,9 @@ internal sealed class RecordStream(
 
     /// <summary>The owner.</summary>
     public NodeId Owner => owner;
+
+    /// <summary>The records that the owner lacks.</summary>
+    public OwnerDebt Debt { get; } = new(owner, backlog, time);
 
     /// <summary>The place in the backlog before which the owner has stored all its records that the log still has.</summary>
     public long Passed { get; private set; }
@@ -72,6 +76,8 @@ internal sealed class RecordStream(
     /// <summary>Sends the next records, up to the place before which all are committed.</summary>
     public void Work(ClusterSnapshot now, long committed)
     {
+        var knowsCuts = _state == StreamState.Idle && _life is not null && !_needsCuts;
+        Debt.Follow(now, committed, complete: knowsCuts ? Passed : null, _hasGaps);
         var isDue = _askAt.HasPassed(time);
         if (_state is StreamState.Sending or StreamState.Retrying || !(isDue || (_state == StreamState.Idle && Passed < committed)))
         {
@@ -141,6 +147,7 @@ internal sealed class RecordStream(
         }
 
         _state = StreamState.Idle;
+        _hasGaps = stored.HasGaps;
         _askAt = Deadline.After(_hasSaidFull ? WhileFull : WhileIdle, time);
         _sentUpTo = Math.Max(_sentUpTo, end);
         foreach (var part in request.Parts.Where(static part => part.IsLast))

@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Clocks;
 using Toystore.Node.Collections;
+using Toystore.Node.Copies;
 using Toystore.Node.Jobs;
 using Toystore.Node.Logs;
 using Toystore.Node.Runtime;
@@ -40,6 +41,9 @@ internal sealed class Tenure(
 
     /// <inheritdoc cref="WriteBehind.LaggingOwners"/>
     public List<NodeId> LaggingOwners => behind.LaggingOwners;
+
+    /// <summary>The committed records that each owner lacks. Safe to read from any thread.</summary>
+    public IEnumerable<OwedWrites> Owed => behind.Streams.Select(static stream => stream.Debt.Owed).OfType<OwedWrites>();
 
     /// <summary>Runs a try of a batch, or finds its replies. Safe to call from any thread.</summary>
     public ValueTask<BatchAnswer> RunAsync(BatchTry named, Job[] jobs, Deadline deadline)

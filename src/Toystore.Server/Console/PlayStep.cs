@@ -120,7 +120,7 @@ internal sealed record PlayStep(string Sentence, string Link, string Page)
         Cart,
     ];
 
-    /// <summary>Returns the sentences that say who leads and who votes. <paramref name="former"/>: the leader before; null if none.</summary>
+    /// <summary>Says who leads and who votes. <paramref name="former"/>: the leader before; null if none.</summary>
     public static string SayLeader(LogStatus log, string? former)
     {
         var leading =

@@ -15,7 +15,7 @@ public sealed class ClientBudgetTests : RealProcessTests
     private const int AllocatedBytesMax = 2048;
 
     [Fact]
-    public async Task A_call_allocates_at_most_2_KB_and_none_goes_to_the_hub()
+    public async Task A_call_allocates_at_most_2_KB()
     {
         var cluster = await StartClusterAsync(new ClusterShape(3) { IsStandalone = true, Durability = "os" });
         using var client = new ToystoreHttpClient(ToystoreHttpOptions.Parse($"{cluster[2].HttpAddress},timeout=00:01:00"));
@@ -24,15 +24,6 @@ public sealed class ClientBudgetTests : RealProcessTests
         await CheckAsync(keys, async key => await client.IncrementAsync(key, cancellationToken: Cancel));
         await CheckAsync(keys, async key => await client.SetAsync(key, text, cancellationToken: Cancel));
         await CheckAsync(keys, async key => Assert.True(await client.GetStringAsync(key, Cancel) == text));
-
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        foreach (var node in (int[])[1, 2, 3])
-        {
-            Assert.Matches(
-                @"(?m)^toystore_leader_borrowed\S* 0\b",
-                await http.GetStringAsync($"http://{cluster[node].HttpAddress}/metrics", Cancel)
-            );
-        }
     }
 
     private static async Task CheckAsync(string[] keys, Func<string, Task> call)

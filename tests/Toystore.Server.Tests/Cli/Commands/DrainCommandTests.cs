@@ -173,9 +173,9 @@ public sealed class DrainCommandTests
         return node;
 
         string Status(string address) =>
-            $$"""{"cluster":"c","epoch":"1.1","asked":"n1","healthy":true,"summary":"s","n":3,"copies":3,"r":2,"w":2,"members":[{{Member("n1", address, "true", "alive", 0)}},{{Member("n2", address, "true", "alive", 0)}},{{Member("n3", null, reachable, state, unknown)}}]}""";
+            $$"""{"cluster":"c","epoch":"1.1","asked":"n1","healthy":true,"summary":"s","n":3,"copies":3,"r":2,"w":2,"log":{"leader":"n1","voters":["n1","n2","n3"],"needed":2},"members":[{{Member("n1", address, "true", "alive", 0)}},{{Member("n2", address, "true", "alive", 0)}},{{Member("n3", null, reachable, state, unknown)}}]}""";
 
         string Member(string id, string? http, string reachable, string state, int unknown) =>
-            $$$"""{"id":"{{{id}}}","zone":"z","weight":1,"peer":"127.0.0.1:1","http":{{{(http is null ? "null" : $"\"{http}\"")}}},"redis":null,"slots":5,"reachable":{{{reachable}}},"problem":null,"node":{"version":"1","processId":1,"uptimeSeconds":1,"processorSeconds":1,"residentBytes":1,"allocatedBytes":1,"reads":1,"writes":1,"failures":0,"readRepairs":0,"hedges":0,"corruptRecords":0,"bytesUsed":1,"bytesFree":1,"durability":"os","problem":null,"slotsUnconfirmed":{{{(id == "n3" ? unconfirmed?.Invoke() ?? 0 : 0)}}},"slotsUnknown":{{{unknown}}}},"membership":{"state":"{{{state}}}","forSeconds":1,"by":null}}""";
+            $$$"""{"id":"{{{id}}}","zone":"z","weight":1,"peer":"127.0.0.1:1","http":{{{(http is null ? "null" : $"\"{http}\"")}}},"redis":null,"slots":5,"reachable":{{{reachable}}},"problem":null,"node":{"version":"1","processId":1,"uptimeSeconds":1,"processorSeconds":1,"residentBytes":1,"allocatedBytes":1,"reads":1,"writes":1,"failures":0,"readRepairs":0,"hedges":0,"corruptRecords":0,"bytesUsed":1,"bytesFree":1,"durability":"os","problem":null,"leader":{{{(id == "n3" && unconfirmed?.Invoke() > 0 ? "null" : "\"n1\"")}}},"slotsUnknown":{{{unknown}}}},"membership":{"state":"{{{state}}}","forSeconds":1,"by":null}}""";
     }
 }

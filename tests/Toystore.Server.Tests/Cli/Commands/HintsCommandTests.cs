@@ -41,6 +41,15 @@ public sealed class HintsCommandTests
         Assert.Equal(2, asked);
     }
 
+    [Fact]
+    public async Task A_member_that_is_behind_the_log_is_named_and_waited_for()
+    {
+        await using var node = await ScriptedNode.StartAsync(200, """{"kept":[],"unknown":[],"secondsBehind":{"n1":0.01,"n2":60}}""");
+        var terminal = new TestTerminal();
+        Assert.Equal(ExitCode.Unavailable, await terminal.RunAsync("hints", "wait", "--timeout", "1ms", "--node", node.HostAndPort));
+        Assert.Contains("No node keeps hints. Not yet in step with the log: n2.", terminal.Error, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(60, "")]
     [InlineData(0, "\"n4\"")]

@@ -75,6 +75,37 @@ public sealed class LogStatusTests
     }
 
     [Fact]
+    public void A_restarted_member_is_behind_until_it_has_the_records_that_the_log_has_cut() => LogWorld.Run(static async cluster =>
+        {
+            Assert.Null(await BehindAsync());
+            await cluster.StopAsync(2);
+            await cluster.AskAsync(0, "incr n");
+            await cluster.PassAsync(LogWorld.Settling);
+            cluster.Refuse(static (request, _) => request is PeerRequest.Rounds);
+            await cluster.StartAsync(2);
+            await cluster.PassAsync(5000);
+            Assert.True((await cluster.CopyAsync(2, "n")).IsEmpty);
+            Assert.InRange((await BehindAsync())!["n3"], 13, 16);
+
+            cluster.Refuse(static (_, _) => false);
+            await cluster.PassAsync(30_000);
+            Assert.False((await cluster.CopyAsync(2, "n")).IsEmpty);
+            Assert.Null(await BehindAsync());
+
+            async Task<IReadOnlyDictionary<string, double>?> BehindAsync() =>
+                (await cluster.Nodes[1].Engine.View.HintsAsync()).SecondsBehind;
+        });
+
+    [Fact]
+    public void A_member_is_behind_while_it_has_a_write_that_the_log_lacks() => LogWorld.Run(static async cluster =>
+        {
+            cluster.Refuse(static (request, _) => request is PeerRequest.RunBatch or PeerRequest.Store);
+            await cluster.PutAsync(2, "k", "v", w: 1);
+            await cluster.PassAsync(3000);
+            Assert.Equal(["n3"], (await cluster.Nodes[0].Engine.View.HintsAsync()).Behind);
+        });
+
+    [Fact]
     public void A_deposed_leader_reports_that_it_has_led_once()
     {
         using var meter = new Meter(nameof(LogStatusTests));

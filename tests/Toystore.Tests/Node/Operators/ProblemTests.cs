@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Toystore.Node.Backup;
 using Toystore.Tests.Node.Backup;
 using Toystore.Tests.Node.Collections;
@@ -70,21 +71,27 @@ public sealed class ProblemTests
         });
 
     [Fact]
-    public void A_disk_that_crawls_is_named_until_it_has_been_fast_for_a_while() => TestCluster.Run(Three, async cluster =>
+    public void A_disk_that_crawls_is_named_until_it_has_been_fast_for_a_while()
+    {
+        using var meter = new Meter(nameof(ProblemTests));
+        TestCluster.Run(Three with { Meter = meter }, async cluster =>
         {
             var writeTime = TimeSpan.FromMilliseconds(700);
-            cluster.Nodes[1].Store.MeasureWrites = () => writeTime;
+            cluster.Nodes[0].Store.MeasureWrites = () => writeTime;
             await cluster.PassAsync(500);
             await AssertNoneAsync(cluster);
             await cluster.PassAsync(1000);
-            await AssertOneAsync(cluster, ClusterProblem.SlowDisk, "The disk of n2 is slow: a write takes 700 ms.", "latency");
+            await AssertOneAsync(cluster, ClusterProblem.SlowDisk, "The disk of n1 is slow: a write takes 700 ms.", "latency");
 
             writeTime = TimeSpan.Zero;
             await cluster.PassAsync(3000);
-            await AssertOneAsync(cluster, ClusterProblem.SlowDisk, "The disk of n2 was slow", "latency");
+            await AssertOneAsync(cluster, ClusterProblem.SlowDisk, "The disk of n1 was slow", "latency");
+            Assert.Equal(1, MeterReading.Collect(meter).Heard["toystore.store.slow"]);
             await cluster.PassAsync(30_000);
             await AssertNoneAsync(cluster);
+            Assert.Equal(0, MeterReading.Collect(meter).Heard["toystore.store.slow"]);
         });
+    }
 
     [Fact]
     public void A_backup_that_takes_longer_than_the_interval_gives_the_next_one_as_long()
