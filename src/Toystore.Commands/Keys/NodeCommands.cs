@@ -42,9 +42,6 @@ internal static class NodeCommands
     /// <summary>The command with which backups use a leader's snapshots. The leader answers it, without a keyspace.</summary>
     public const string Snapshot = "toy.snapshot";
 
-    /// <summary>The command that the leader of a slot answers with its id, and with 1 if it is the hub. It takes no ballot.</summary>
-    public const string Leader = "toy.leader";
-
     /// <summary>The command that asks a leader what has become of the batch whose receipt it carries.</summary>
     public const string Receipt = "toy.receipt";
 
@@ -92,7 +89,6 @@ internal static class NodeCommands
                         },
                         Reads(Await, 5, VersionOf),
                         OfSlot(Snapshot, 6),
-                        OfSlot(Leader, 1),
                         OfSlot(Receipt, 1),
                         OfSlot(Sync, 3),
                         OfSlot(Values, 2),

@@ -215,7 +215,6 @@ internal sealed class LogParts
             workspace,
             new CommandRunner(Log, workspace, execution, longRuns, behind, _waiters, _running.Queries, limits, seams.OpenBytesMax, random, time),
             new RecordRunner(
-                _basis.Self,
                 cluster,
                 workspace,
                 keys,

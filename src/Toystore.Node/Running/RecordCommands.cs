@@ -70,7 +70,6 @@ internal static class RecordCommands
                     or NodeCommands.Sync
                     or NodeCommands.Flush
                     or NodeCommands.Barrier
-                    or NodeCommands.Leader
                     or NodeCommands.Pause
                     or NodeCommands.Resume
             };

@@ -13,7 +13,6 @@ namespace Toystore.Node.Running;
 
 /// <summary>Runs the <see cref="RecordCommands"/> at the leader.</summary>
 internal sealed class RecordRunner(
-    NodeId self,
     CurrentCluster cluster,
     Workspace workspace,
     HotKeys keys,
@@ -41,7 +40,6 @@ internal sealed class RecordRunner(
             NodeCommands.Write => Write(request),
             NodeCommands.Sync => Sync(request),
             NodeCommands.Barrier => Barrier(),
-            NodeCommands.Leader => Reply.Of([Reply.Of((long)self.Value), Reply.Zero]),
             NodeCommands.Pause => Pause(request.Integer(1)),
             NodeCommands.Resume => behind.TryResume(request.Integer(1)) ? Reply.Ok : Reply.Null.Instance,
             _ => Flush(batch, index),
