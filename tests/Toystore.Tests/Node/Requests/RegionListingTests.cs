@@ -61,7 +61,7 @@ public sealed class RegionListingTests
             {
                 link.Believed = null;
                 link.Rule = static request =>
-                    request is PeerRequest.ScanKeys or PeerRequest.ScanNames or PeerRequest.RunBatch ? Passage.Deliver : Passage.Refuse;
+                    request is PeerRequest.ScanKeys or PeerRequest.ScanNames or PeerRequest.RunBatch ? Passage.Deliver : Passage.Overload;
             }
 
             Assert.Equal("global local/west", await ListAsync(cluster, West));
@@ -79,7 +79,7 @@ public sealed class RegionListingTests
             foreach (var link in cluster.LinksBetween("west", "east"))
             {
                 link.Believed = null;
-                link.Rule = static request => request is PeerRequest.Rounds or PeerRequest.RunBatch ? Passage.Deliver : Passage.Refuse;
+                link.Rule = static request => request is PeerRequest.Rounds or PeerRequest.RunBatch ? Passage.Deliver : Passage.Overload;
             }
 
             Assert.Equal(2, await CountAsync(cluster, West));
@@ -109,7 +109,9 @@ public sealed class RegionListingTests
 
     private static async Task<string> ListAsync(TestCluster cluster, int node, ListOptions? options = null)
     {
-        var page = Assert.IsType<ListOutcome.Page>(await cluster[node].ListAsync(options));
+        var outcome = await cluster[node].ListAsync(options);
+        Assert.True(outcome is ListOutcome.Page, $"{outcome}");
+        var page = (ListOutcome.Page)outcome;
         return string.Join(' ', page.Keys.Concat(page.Prefixes).Select(static key => Encoding.UTF8.GetString(key.Span)).Order());
     }
 
