@@ -25,7 +25,7 @@ public sealed class MergingUpdateTests
                 await AddAsync(cluster[2], cart, "bread");
             }
 
-            await cluster.PassAsync(10);
+            await cluster.PassAsync(LogWorld.Settling);
             cluster.Part(0, 1);
             foreach (var cart in carts)
             {
@@ -74,7 +74,7 @@ public sealed class MergingUpdateTests
         {
             var session = cluster.KeyWhere(owners => owners.Count(static owner => owner < 2) == ownersInReach);
             await AddAsync(cluster[2], session, "ann");
-            await cluster.PassAsync(10);
+            await cluster.PassAsync(LogWorld.Settling);
             cluster.Part(0, 1);
             await cluster[3].RemoveAsync(session, Cancel);
 
@@ -121,7 +121,7 @@ public sealed class MergingUpdateTests
         {
             var cart = cluster.KeyWhere(owners => owners.Count(static owner => owner < 2) == ownersInReach);
             await AddAsync(cluster[2], cart, "bread");
-            await cluster.PassAsync(10);
+            await cluster.PassAsync(LogWorld.Settling);
             cluster.Part(0, 1);
             var deleting = cluster[0].UpdateAsync<string[]>(cart, static _ => ObjectChange.Delete<string[]>(), Merge).AsTask();
             if (ownersInReach == 0)

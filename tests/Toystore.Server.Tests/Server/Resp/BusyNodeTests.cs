@@ -12,16 +12,13 @@ public sealed class BusyNodeTests
     [InlineData("SET # value", "+OK", 10_000)]
     public async Task A_busy_node_pauses_pipelines_and_still_answers_other_clients(string request, string reply, int requestsMax)
     {
-        const int Requests = 1500;
+        const int Requests = 300;
         var store = new FaultyStore(new MemoryStore());
         await using var node = await MemoryNodes.StartAloneAsync(store, "n", options => options.RequestsMax = requestsMax);
         var server = new RespServer(store: node, node: node, time: TimeProvider.System);
         var pipelines = node.CommandsFor(writes: false, out _)!.Pipelines;
-        await using var first = server.Connect();
-        await using var second = server.Connect();
-        await using var third = server.Connect();
         await using var other = server.Connect();
-        RespClient[] clients = [first, second, third];
+        var clients = Enumerable.Range(0, 15).Select(_ => server.Connect()).ToList();
         store.HoldWrites();
         foreach (var (index, client) in clients.Index())
         {
@@ -36,7 +33,7 @@ public sealed class BusyNodeTests
         }
         finally
         {
-            store.ReleaseWrites(); // or the clients cannot be disposed of
+            store.ReleaseWrites(); // or the node cannot be disposed of
         }
 
         foreach (var client in clients)
@@ -45,6 +42,8 @@ public sealed class BusyNodeTests
             {
                 Assert.Equal(reply, await client.ReplyAsync());
             }
+
+            await client.DisposeAsync();
         }
     }
 }

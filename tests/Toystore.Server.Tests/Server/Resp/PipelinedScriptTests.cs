@@ -12,7 +12,7 @@ public sealed class PipelinedScriptTests
     [Theory]
     [InlineData("{q}id", "{q}wait")]
     [InlineData("id", "wait")]
-    public async Task Scripts_for_the_same_keys_share_their_rounds_and_keep_their_order(string counter, string list)
+    public async Task Scripts_for_the_same_keys_share_their_writes_and_keep_their_order(string counter, string list)
     {
         var store = new FaultyStore(new MemoryStore());
         await using var node = await MemoryNodes.StartAloneAsync(store, "n");
@@ -20,9 +20,8 @@ public sealed class PipelinedScriptTests
         await using var client = server.Connect();
         await using var observer = server.Connect();
         var script = $"EVAL \"return redis.call('rpush', KEYS[2], redis.call('incr', KEYS[1]))\" 2 {counter} {list}\r\n";
-        var writesOfCounter = 0;
-        store.WhenAsked = batch =>
-            Interlocked.Add(ref writesOfCounter, batch.Changes.ToArray().Count(change => $"{change.Key.Key}" == counter));
+        var writes = 0;
+        store.WhenAsked = _ => Interlocked.Increment(ref writes);
 
         store.HoldWrites();
         await client.SendAsync(string.Concat(Enumerable.Repeat(script, Scripts)) + "ECHO taken\r\n");
@@ -38,7 +37,7 @@ public sealed class PipelinedScriptTests
             Assert.Equal(reply, await client.ReplyAsync());
         }
 
-        Assert.InRange(writesOfCounter, 1, Scripts / 4);
+        Assert.InRange(writes, 1, Scripts / 4);
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using Toystore.Commands;
 using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
