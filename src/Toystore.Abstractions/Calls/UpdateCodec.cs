@@ -113,7 +113,7 @@ internal static class UpdateCodec
             Kind.Add => new Update.Add((long)from.U64()),
             Kind.AddFraction => new Update.AddFraction(ReadFraction(ref from)),
             Kind.Append => new Update.Append(ReadBytes(ref from)),
-            Kind.Overwrite => new Update.Overwrite(ReadSize(ref from), ReadBytes(ref from)),
+            Kind.Overwrite => new Update.Overwrite(ReadOffset(ref from), ReadBytes(ref from)),
             Kind.Swap => new Update.Swap(ReadValue(ref from)) { KeepsExpiry = from.Bool() },
             _ => new Update.Expire(from.OptionalMoment())
             {
@@ -131,7 +131,7 @@ internal static class UpdateCodec
     }
 
     /// <summary>Reads the result of an update.</summary>
-    public static UpdateResult ReadResult(ref ByteReader from) => new(from.Bool(), ReadValue(ref from), ReadSize(ref from));
+    public static UpdateResult ReadResult(ref ByteReader from) => new(from.Bool(), ReadValue(ref from), (int)from.U32());
 
     private static void WriteFraction(ByteWriter to, decimal amount)
     {
@@ -185,10 +185,10 @@ internal static class UpdateCodec
 
     private static byte[] ReadBytes(ref ByteReader from) => from.Take(from.Count(bytesEach: 1)).ToArray();
 
-    private static int ReadSize(ref ByteReader from)
+    private static int ReadOffset(ref ByteReader from)
     {
-        var size = (int)from.U32();
-        from.Require(size >= 0);
-        return size;
+        var offset = (int)from.U32();
+        from.Require(offset >= 0);
+        return offset;
     }
 }

@@ -155,7 +155,8 @@ public sealed class NumberedWriteTests
             var put = FirstTry(cluster);
             var add = FirstTry(cluster);
             var pop = FirstTry(cluster);
-            Assert.IsType<WriteOutcome.NotDone>(await cluster[2].PutAsync("k", TestCluster.Value("v"), new WriteOptions { Try = put }));
+            var replaces = new WriteOptions { Policy = ConflictPolicy.Replace, Try = put };
+            Assert.IsType<WriteOutcome.NotDone>(await cluster[2].PutAsync("k", TestCluster.Value("v"), replaces));
             await AskAsync(cluster, 2, add, "sadd s member");
             await AskAsync(cluster, 2, pop, "lpop q");
             Assert.Equal((CallTry.Unnumbered, CallTry.Unnumbered, null), (put.Mark, add.Mark, pop.Mark));
