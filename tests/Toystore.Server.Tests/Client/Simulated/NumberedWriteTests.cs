@@ -62,6 +62,8 @@ public sealed class NumberedWriteTests
             world.Cluster.Members[0].Phase = NodePhase.Hung;
             var write = world.CallAsync(FakeCallKind.Write);
             await world.PassAsync(3);
+            Assert.False(write.IsCompleted);
+
             await WakeAsync(world);
             Assert.Equal((FakeOutcome.Done, 1), ((await write).Outcome, (await write).Runs));
         });
