@@ -31,6 +31,9 @@ internal sealed class Expectations(History history, DotLedger ledger, Clocks clo
     /// <summary>The region whose members a backup asks beside the voters (regions.md, rule 15).</summary>
     public Group Near { get; init; }
 
+    /// <summary>The read that is being judged; null for any other question.</summary>
+    private ReadOp? Reader { get; init; }
+
     /// <summary>Returns the model for the requests that another group serves.</summary>
     public Expectations In(Group other) =>
         other == group ? this : new(history, ledger, clocks, other) { AsksAllMembers = AsksAllMembers, Near = Near };
@@ -42,7 +45,7 @@ internal sealed class Expectations(History history, DotLedger ledger, Clocks clo
     public Fact? Proof(WriteOp write, int r, long begin, IReadOnlyList<Dot>? also = null)
     {
         var key = history.Of(write.Key);
-        foreach (var fact in write.Facts)
+        foreach (var fact in MayBeAcrossPartition(write, begin) ? [] : write.Facts)
         {
             if (
                 fact.Known < begin
@@ -123,13 +126,19 @@ internal sealed class Expectations(History history, DotLedger ledger, Clocks clo
     public void Judge(ReadOp read)
     {
         var key = history.Of(read.Key);
+        var its = new Expectations(history, ledger, clocks, group)
+        {
+            AsksAllMembers = AsksAllMembers,
+            Near = Near,
+            Reader = read,
+        };
         if (key.IsLastWrite)
         {
-            JudgeLastWrite(key, read);
+            its.JudgeLastWrite(key, read);
         }
         else
         {
-            JudgeSiblings(key, read);
+            its.JudgeSiblings(key, read);
         }
 
         foreach (var value in read.Shown)
@@ -150,7 +159,7 @@ internal sealed class Expectations(History history, DotLedger ledger, Clocks clo
         (WriteOp Write, Fact Proof)? last = null;
         foreach (var write in key.Settled)
         {
-            foreach (var fact in write.Facts)
+            foreach (var fact in MayBeAcrossPartition(write, begin) ? [] : write.Facts)
             {
                 if (
                     fact.Known < begin
@@ -164,6 +173,21 @@ internal sealed class Expectations(History history, DotLedger ledger, Clocks clo
         }
 
         return last;
+    }
+
+    // The log and the owners that are cut off from it miss each other's writes, even if these owners are a quorum. Until the log has their
+    // write, only a read that asks them must see it, or one through the owner that has answered it (writing-behind.md, rule 37).
+    private bool MayBeAcrossPartition(WriteOp write, long begin)
+    {
+        if (write.IsOfLog)
+        {
+            return Reader is { MayLackLog: true };
+        }
+
+        return write.LoggedAt > begin
+            && !AsksAllMembers
+            && Reader is not ({ AsksOwners: true } or { Client: Operation.LastReader })
+            && !(Reader?.Process == write.Process && ledger.OwnersOf(write.Key).Contains(write.Node));
     }
 
     // Quorums of different groups need not overlap.
@@ -312,7 +336,7 @@ internal sealed class Expectations(History history, DotLedger ledger, Clocks clo
         }
 
         // An expired value is absent from reads without having been replaced.
-        foreach (var absence in value.ExpiresAt is null ? key.Absences : [])
+        foreach (var absence in value.ExpiresAt is null && Reader is not { MayLackLog: true } ? key.Absences : [])
         {
             if (
                 absence.Fact.Known < begin

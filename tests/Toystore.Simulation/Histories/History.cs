@@ -19,6 +19,7 @@ internal sealed partial class History
     private readonly Dictionary<string, WriteOp> _byName = [];
     private readonly Dictionary<Guid, WriteOp> _byRequest = [];
     private readonly Dictionary<Key, List<WriteOp>> _unnamed = []; // deletes without a request id
+    private readonly Dictionary<Key, VersionVector> _logged = []; // what the committed effects of a key have seen
     private long _now;
 
     public History(IClusterUnderTest cluster)
@@ -170,6 +171,7 @@ internal sealed partial class History
     {
         write.LooksAgain |= looksAgain;
         write.Node = node;
+        write.Process = _cluster.EngineOf(node);
         write.TopologyNumber = TopologyNumberAt(node);
         Regroup(write);
         write.Attempts++;
@@ -232,6 +234,11 @@ internal sealed partial class History
             return null;
         }
 
+        if (MayHaveLostLog(write) && !IsLogged(write))
+        {
+            write.LoggedAt = long.MaxValue;
+        }
+
         var floor = isFirst ? write.Highest : write.Lowest;
         Add(
             here,
@@ -246,6 +253,27 @@ internal sealed partial class History
             : null;
     }
 
+    /// <summary>Notes an effect that the log has committed.</summary>
+    public void Logged(int node, Key key, Container container)
+    {
+        Ledger.Logged(node, key, container);
+        _logged[key] = _logged.GetValueOrDefault(key).Join(container.Context);
+        foreach (var write in _keys.GetValueOrDefault(key)?.Settled ?? [])
+        {
+            if (write.LoggedAt == long.MaxValue && IsLogged(write))
+            {
+                write.LoggedAt = Tick();
+            }
+        }
+    }
+
+    private bool IsLogged(WriteOp write) => write.IsOfLog || write.Dots.Exists(dot => _logged.GetValueOrDefault(write.Key).Covers(dot));
+
+    // Evidence against the log outlasts its cause for a moment.
+    private bool MayHaveLostLog(WriteOp write) =>
+        write is { Options.Sloppy: not false, Group.IsLocal: false, Process: not null }
+        && !(_cluster.TogetherSince + TimeSpan.FromSeconds(3) < write.SentAt);
+
     // Its coordinator gives up on owners after half of the time, or when none is left to ask. For a moment after trouble it may
     // still hold an owner to be gone, and ask stand-ins.
     private bool HeardEnough(WriteOp write) =>
@@ -259,7 +287,12 @@ internal sealed partial class History
     public ReadOp BeginRead(int client, int node, Key key, ReadOptions options)
     {
         var needed = options.R ?? Groups.QuorumsOf(Of(key).Key, Groups.Of(key, node)).Reads;
-        var read = new ReadOp(client, node, key, options, needed) { EarliestClock = Clocks.Look().Min() };
+        var read = new ReadOp(client, node, key, options, needed)
+        {
+            EarliestClock = Clocks.Look().Min(),
+            AsksOwners = options.R is not null || !(Of(key).IsLastWrite || Of(key).Replaces),
+            FallbacksBefore = _cluster.EngineOf(node)?.Counters.Fallbacks,
+        };
         Begin(read);
         Tell(oracle => oracle.Began(read));
         return read;
@@ -271,6 +304,10 @@ internal sealed partial class History
         End(read);
         read.Outcome = outcome;
         read.Group = GroupOf(read);
+        read.MayLackLog =
+            read is { Options.Sloppy: not false, Client: not Operation.LastReader, Group.IsLocal: false }
+            && read.FallbacksBefore != _cluster.EngineOf(read.Node)?.Counters.Fallbacks
+            && Of(read.Key).Writes.Exists(static write => !write.IsOfLog);
         var token = Take(read, outcome);
         Reads = read.IsAnswered ? (Reads.Answered + 1, Reads.Failed) : (Reads.Answered, Reads.Failed + 1);
         Note(read, read.ToString());
@@ -455,9 +492,9 @@ internal sealed partial class History
     // not, and only one owner is sure.
     private void Learn(ReadOp read)
     {
-        if (read.Heard < read.Needed || read.Outcome is { MayBeStale: true })
+        if (read.Heard < read.Needed || read.MayLackLog || read.Outcome is { MayBeStale: true })
         {
-            return; // an answer without R owners is not written back before it is given out
+            return; // such an answer is not written back, or given to the log, before it is given out
         }
 
         var key = Of(read.Key);
@@ -533,6 +570,7 @@ internal sealed partial class History
     public void Begin(Operation op)
     {
         op.Begin = Tick();
+        op.Process = _cluster.EngineOf(op.Node);
         op.TopologyNumber = TopologyNumberAt(op.Node);
         op.BeganAt = op.SentAt = TimeSpan.FromTicks(_cluster.Loop.Now);
     }

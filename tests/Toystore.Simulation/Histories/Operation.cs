@@ -20,6 +20,9 @@ internal abstract class Operation(int client, int node, Key key)
 
     public Key Key => key;
 
+    /// <summary>The engine of that node, which a restart replaces.</summary>
+    public object? Process { get; set; }
+
     /// <summary>The owners that served its last attempt. Only plain reads and writes set it.</summary>
     public Group Group { get; set; }
 

@@ -12,6 +12,15 @@ internal sealed class ReadOp(int client, int node, Key key, ReadOptions options,
     /// <summary>Owners that had to answer.</summary>
     public int Needed => needed;
 
+    /// <summary>True if it asks R owners, and not only the log.</summary>
+    public bool AsksOwners { get; init; }
+
+    /// <summary>The number of fallbacks that its node had counted when it began.</summary>
+    public long? FallbacksBefore { get; init; }
+
+    /// <summary>True if its node may have answered it from the copies alone, because the key was written without the log.</summary>
+    public bool MayLackLog { get; set; }
+
     /// <summary>The number of owners that answered, excluding stand-ins. A stale answer had one, or none if one would have done.</summary>
     public int Heard => Outcome is { MayBeStale: true } ? Math.Min(1, needed - 1) : Math.Max(0, needed - (Outcome?.StandIns ?? 0));
 

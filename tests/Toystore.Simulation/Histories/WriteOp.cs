@@ -56,6 +56,12 @@ internal sealed class WriteOp(int client, int node, Key key, string name) : Oper
     public bool IsQuorumRequest =>
         Group.IsLocal || (Options.Precondition is null && (Options.W is not null || Seen is not null || !(IsLastWrite || IsOfReplacedKey)));
 
+    /// <summary>True if the log's leader has made it, and so no copy need have it yet.</summary>
+    public bool IsOfLog => !IsQuorumRequest && Dots.TrueForAll(static dot => dot.Actor.Node == default);
+
+    /// <summary>The moment at which the log got it, if it was done without the log; <see cref="long.MaxValue"/> until then.</summary>
+    public long LoggedAt { get; set; }
+
     /// <summary>Owners that have to hold it.</summary>
     public int Needed { get; set; }
 

@@ -115,7 +115,7 @@ internal sealed class OracleSet
         var batch = new StoreBatch();
         foreach (var (key, container) in _effects.Add(index, piece))
         {
-            History.Ledger.Logged(node, key, container);
+            History.Logged(node, key, container);
             batch.Put(StoreKey.Data(key), RecordFormat.Encode(StoreKey.Data(key), container, RecordFlags.None));
         }
 
