@@ -389,7 +389,9 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
 
         var awaitsUntil = cached is null || head.AwaitsUntil > cached.AwaitsUntil ? head.AwaitsUntil : cached.AwaitsUntil;
         var isWhole = cached is null || cached.CompleteAtHeadDigest is not null;
-        var awaits = awaitsUntil != default && awaitsUntil > floors[Slot.Of(key.Key)];
+
+        // A leader that does not own the slot gets its floor only with the records that it loads.
+        var awaits = awaitsUntil != default && awaitsUntil > floors[Slot.Of(key.Key)] && awaitsUntil > key.Record.Context.Floor;
         if (collection.Count == 0 && isWhole && !awaits)
         {
             AddWithoutHead(key, null);

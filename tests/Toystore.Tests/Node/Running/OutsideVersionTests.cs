@@ -149,6 +149,29 @@ public sealed class OutsideVersionTests
             Assert.Equal($"{Large}2", await cluster.AskAsync(1, $"lpop {list}"));
         });
 
+    [Fact]
+    public void A_leader_without_a_copy_removes_an_empty_head_once_its_elements_are_no_longer_awaited() =>
+        LogWorld.Run(LogWorld.Five, async cluster =>
+        {
+            var list = cluster.KeyWhere(static owners => !owners.Contains(0) && owners.Contains(3));
+            await cluster.CallAsync(1, $"rpush {list} {Large}1");
+            await cluster.PassAsync(LogWorld.Settling);
+            cluster.Part(3, 4);
+            await cluster.PassAsync(3000);
+            await cluster.CallAsync(3, $"rpush {list} {Large}2");
+            cluster.Heal();
+            await cluster.PassAsync(LogWorld.Settling);
+            await cluster.CallAsync(1, $"lpop {list} 2");
+            await cluster.PassAsync(LogWorld.Settling);
+            Assert.True((await cluster.CopyAsync(3, list)).Has(ValueKind.Collection));
+
+            for (var minutes = 0; (await cluster.CopyAsync(3, list)).Has(ValueKind.Collection); minutes++)
+            {
+                Assert.InRange(minutes, 0, 15);
+                await cluster.PassAsync(60_000);
+            }
+        });
+
     // Returns the records of the smaller side, while the leader has the list in memory with its first element.
     private static async Task<(Key List, Container Head, List<(Key, Container)> Elements)> PushOnSmallerSideAsync(TestCluster cluster)
     {
