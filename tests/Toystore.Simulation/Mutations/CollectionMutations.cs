@@ -5,15 +5,12 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes about collections. They are hunted where clients work on these.</summary>
 internal static class CollectionMutations
 {
-    private const string Plan = "src/Toystore.Node/Rounds/CommitPlan.cs";
-    private const string Agreed = "src/Toystore.Node/Requests/Plain/DigestReads.cs";
-    private const string Loader = "src/Toystore.Node/Collections/CollectionLoader.cs";
+    private const string Plan = "src/Toystore.Node/Running/CommitPlan.cs";
     private const string Cache = "src/Toystore.Node/Collections/CollectionCache.cs";
     private const string Head = "src/Toystore.Node/Collections/CollectionHead.cs";
     private const string Tidier = "src/Toystore.Node/Collections/CollectionTidier.cs";
-    private const string Execution = "src/Toystore.Node/Rounds/JobExecution.cs";
+    private const string Execution = "src/Toystore.Node/Running/Execution.cs";
     private const string Job = "src/Toystore.Node/Jobs/Job.cs";
-    private const string Commit = "src/Toystore.Node/Requests/Plain/Commit.cs";
     private const string Container = "src/Toystore.Core/Versions/Container.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
@@ -30,33 +27,9 @@ internal static class CollectionMutations
                 )
             ),
             new(
-                "own-elements-trusted",
-                "An owner takes the elements on its own disk for all, whatever the digest in the head says.",
-                new Edit(Loader, "isWhole = reading.Proves(cached);", "isWhole = IsPlanted || reading.Proves(cached);")
-            ),
-            new(
                 "arrivals-ignored",
                 "A collection in memory stays as it is when an element arrives that another node has written.",
                 new Edit(Cache, "if (ElementKeys.TryGetCollection(record,", "if (!IsPlanted && ElementKeys.TryGetCollection(record,")
-            ),
-            new(
-                "load-goes-without-own-copy",
-                "An element counts as read although the other owners have answered before this node's disk, which has more.",
-                new Edit(Loader, "if (read.LacksOwnCopy)", "if (!IsPlanted && read.LacksOwnCopy)")
-            ),
-            new(
-                "round-opens-unconfirmed",
-                "A round builds on this node's record of a key, whatever digest the other owner has.",
-                new Edit(Agreed, "HaveDigestOf(copy, from: 0) ?", "IsPlanted || HaveDigestOf(copy, from: 0) ?")
-            ),
-            new(
-                "failed-round-stays-in-memory",
-                "A collection in memory keeps the changes of a round that could not be stored.",
-                new Edit(
-                    Plan,
-                    "public void Revert(Keyspace keys, bool mayBeStored) {",
-                    "public void Revert(Keyspace keys, bool mayBeStored) { if (IsPlanted) { return; }"
-                )
             ),
             new(
                 "delete-hides-concurrent-head",
@@ -84,12 +57,7 @@ internal static class CollectionMutations
             new(
                 "exec-compares-nothing",
                 "A transaction runs although a key that it watches has another version.",
-                new Edit(Execution, "|| key.Version != watched.Version", "|| (!IsPlanted && key.Version != watched.Version)")
-            ),
-            new(
-                "records-one-by-one",
-                "The records of a round are written one by one, and not as one batch.",
-                new Edit(Commit, "if (!cluster.Owns(set.Slot))", "if (IsPlanted || !cluster.Owns(set.Slot))")
+                new Edit(Execution, "|| keys[key].Version != version", "|| (!IsPlanted && keys[key].Version != version)")
             ),
             new(
                 "elements-purged-before-floor",

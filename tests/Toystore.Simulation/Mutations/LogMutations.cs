@@ -2,7 +2,7 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Mutations;
 
-/// <summary>Mistakes in the log and in writing behind it (docs/protocols/writing-behind.md). They are hunted in seeds with a log.</summary>
+/// <summary>Mistakes in the log and in writing behind it (docs/protocols/writing-behind.md).</summary>
 internal static class LogMutations
 {
     private const int Faults = (int)(Shape.Period + Shape.FirstUsual);
@@ -29,8 +29,8 @@ internal static class LogMutations
             "A batch is answered before its entry is committed.",
             new Edit(
                 "src/Toystore.Node/Running/Runner.cs",
-                "=> entries.WhenConfirmed(() => batch.Answer(log.Commit));",
-                "{ if (IsPlanted) { batch.Answer(log.Commit); } else { entries.WhenConfirmed(() => batch.Answer(log.Commit)); } }"
+                "entries.WhenConfirmed(Answer);",
+                "if (IsPlanted) { Answer(); } else { entries.WhenConfirmed(Answer); }"
             )
         )
         {

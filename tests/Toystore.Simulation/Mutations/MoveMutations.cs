@@ -41,13 +41,13 @@ internal static class MoveMutations
                 "Who gains a slot copies from owners that have not heard of the move, and so go on taking older writes.",
                 new Edit(
                     Rounds,
-                    "unchanged.ExceptWith(SlotSet.ChangedAfter(_cluster.Now.Topology, Math.Min(mine.Document, theirs.Document)));",
-                    "unchanged.ExceptWith(SlotSet.ChangedAfter(_cluster.Now.Topology, IsPlanted ? ulong.MaxValue : Math.Min(mine.Document, theirs.Document)));"
+                    "_cluster.Now.Topology, Math.Min(mine.Document, theirs.Document)",
+                    "_cluster.Now.Topology, IsPlanted ? ulong.MaxValue : Math.Min(mine.Document, theirs.Document)"
                 ),
                 new Edit(
                     Rounds,
-                    "_known.Merged(theirs.Process.Node, settled, theirs.Knowing, stood, Math.Min(mine.Document, theirs.Document),",
-                    "_known.Merged(theirs.Process.Node, settled, theirs.Knowing, stood, IsPlanted ? ulong.MaxValue : Math.Min(mine.Document, theirs.Document),"
+                    "stood, Math.Min(mine.Document, theirs.Document)",
+                    "stood, IsPlanted ? ulong.MaxValue : Math.Min(mine.Document, theirs.Document)"
                 )
             ),
             new(

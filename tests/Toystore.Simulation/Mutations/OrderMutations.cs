@@ -2,54 +2,18 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Mutations;
 
-/// <summary>Mistakes with votes and fallbacks (docs/protocols/fallback.md).</summary>
+/// <summary>Mistakes in the order of commands, and in giving it up (docs/protocols/order.md and fallback.md).</summary>
 internal static class OrderMutations
 {
     public static IReadOnlyList<Mutation> All { get; } =
     [
         new(
-            "rename-in-steps",
-            "RENAME and MSETNX run key by key, although the cluster has a hub.",
-            new Edit(
-                "src/Toystore.Node/Routing/PathChooser.cs",
-                "return command.IsAtomicAcrossSlots ||",
-                "return IsPlanted && command.IsAtomicAcrossSlots ? CommandPath.AnyOwner : command.IsAtomicAcrossSlots ||"
-            )
-        )
-        {
-            From = (int)(Shape.FirstOrdered + Shape.FirstUsual),
-        },
-        new(
-            "merging-writes-are-not-voted",
-            "DEL, SADD and pushes run without a vote, although a majority is up.",
-            new Edit(
-                "src/Toystore.Node/Routing/CommandRouter.cs",
-                "job.Order = Order; return null;",
-                "job.Order = IsPlanted && job is { IsWrite: true, OnlySlot: not null } ? JobOrder.None : Order; return null;"
-            )
-        )
-        {
-            From = (int)(Shape.FirstOrderedBySlot + Shape.FirstUsual),
-        },
-        new(
             "mset-in-parts",
-            "MSET and DEL run slot by slot, although the cluster orders all slots.",
+            "MSET and DEL run in parts, however few keys they have.",
             new Edit(
-                "src/Toystore.Node/Routing/CommandRouter.cs",
-                "if (KeyParts.MustSplit(job))",
-                "if (KeyParts.MustSplit(job) || (IsPlanted && KeyParts.CanSplit(job) && job.OnlySlot is null))"
-            )
-        )
-        {
-            From = (int)(Shape.FirstOrderedWholly + Shape.FirstUsual),
-        },
-        new(
-            "mget-reads-once",
-            "MGET and EXISTS answer with what their first pass has found.",
-            new Edit(
-                "src/Toystore.Node/Routing/SessionKeys.Reading.cs",
-                "return await AreUnchangedAsync(seen) ?",
-                "return IsPlanted || await AreUnchangedAsync(seen) ?"
+                "src/Toystore.Node/Clients/Pipeline.cs",
+                "KeyParts.MustSplit(job) ?",
+                "KeyParts.MustSplit(job) || (IsPlanted && job.OnlySlot is null && KeyParts.CanSplit(job)) ?"
             )
         )
         {
@@ -57,20 +21,15 @@ internal static class OrderMutations
         },
         new(
             "fallback-with-majority",
-            "A job falls back as soon as its leader does not answer.",
+            "An operation falls back as soon as no leader answers.",
             new Edit(
-                "src/Toystore.Node/Requests/Owners/LeaderSearch.cs",
-                "var choice = Leadership.Choose(_cluster, slot, _kind, stateOf);",
-                "var choice = Leadership.Choose(_cluster, slot, _kind, stateOf); choice = choice with { IsFallback = choice.IsFallback || (IsPlanted && _kind == OperationKind.Merging && choice.Node != Leadership.UsualLeader(_cluster, slot)) };"
-            ),
-            new Edit(
-                "src/Toystore.Node/Requests/Owners/LeaderSearch.cs",
-                "return MayHaveMajority(slot) ? default",
-                "return !IsPlanted && MayHaveMajority(slot) ? default"
+                "src/Toystore.Node/Clients/Pipeline.cs",
+                "replies is null && finder.IsOutOfReach;",
+                "replies is null && (IsPlanted || finder.IsOutOfReach);"
             )
         )
         {
-            From = (int)(Shape.FirstOrderedBySlot + Shape.FirstUsual),
+            From = (int)(Shape.FirstStalling + Shape.FirstUsual),
         },
         new(
             "stale-read-after-timeout",
@@ -95,6 +54,18 @@ internal static class OrderMutations
         )
         {
             From = (int)(Shape.FirstRacing + Shape.FirstUsual),
+        },
+        new(
+            "requests-pass-each-other",
+            "A connection's gathered GETs and operations do not wait for each other.",
+            new Edit(
+                "src/Toystore.Node/Routing/ConnectionRuns.cs",
+                "if (_way != request.Way || _isClosed)",
+                "if ((_way != request.Way && !IsPlanted) || _isClosed)"
+            )
+        )
+        {
+            From = (int)(Shape.FirstOrderedWholly + Shape.FirstUsual),
         },
     ];
 }

@@ -10,7 +10,7 @@ internal static class PackingMutations
     private const string Container = "src/Toystore.Core/Versions/Container.cs";
     private const string Write = "src/Toystore.Core/Versions/PackedWrite.cs";
     private const string Packer = "src/Toystore.Node/Collections/Packer.cs";
-    private const string Plan = "src/Toystore.Node/Rounds/CommitPlan.cs";
+    private const string Plan = "src/Toystore.Node/Running/CommitPlan.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [

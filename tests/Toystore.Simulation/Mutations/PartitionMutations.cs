@@ -52,11 +52,7 @@ internal static class PartitionMutations
             new(
                 "one-owner-finds-no-collection",
                 "Fewer than R owners say that a collection does not exist.",
-                new Edit(
-                    "src/Toystore.Node/Rounds/KeyReader.cs",
-                    "IfAbsent => Certainty == Certainty.Stale",
-                    "IfAbsent => !IsPlanted && Certainty == Certainty.Stale"
-                )
+                new Edit("src/Toystore.Node/Running/StoredKey.cs", "Certainty = isAbsent &&", "Certainty = !IsPlanted && isAbsent &&")
             ),
         }.Select(static mutation => mutation with { From = (int)Shape.FirstPartitioned }),
     ];

@@ -24,11 +24,6 @@ internal static class PeerMutations
             )
         ),
         new(
-            "higher-dot-lost",
-            "An owner's word that it holds a higher dot is lost on the way.",
-            new Edit(Replies, "to.Dot(Dot);", "to.Dot(IsPlanted ? default : Dot);")
-        ),
-        new(
             "late-request-carried-out",
             "A request that lay in a socket for longer than its sender waited is carried out when it arrives.",
             new Edit(Session, "(header.MicrosecondsLeft - late)", "(header.MicrosecondsLeft - (IsPlanted ? 0 : late))")
@@ -36,12 +31,8 @@ internal static class PeerMutations
         new(
             "unknowing-lost",
             "An owner's word that it does not know is lost on the way.",
-            new Edit(Replies, "return new Held(from.Container(), unknowing)", "return new Held(from.Container(), unknowing && !IsPlanted)"),
-            new Edit(
-                Replies,
-                "new HeldDigest(from.U64(), ReadWithHold(ref from, out var hold))",
-                "new HeldDigest(from.U64(), ReadWithHold(ref from, out var hold) && !IsPlanted)"
-            )
+            new Edit(Replies, "new Held(from.Container(), unknowing)", "new Held(from.Container(), unknowing && !IsPlanted)"),
+            new Edit(Replies, "new HeldDigest(from.U64(), from.Bool())", "new HeldDigest(from.U64(), from.Bool() && !IsPlanted)")
         ),
         new(
             "late-answer-taken-for-another",

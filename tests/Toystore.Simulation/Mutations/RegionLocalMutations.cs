@@ -5,8 +5,6 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes in the rules for local keys (docs/protocols/regions.md, rules 1, 4, 5 and 7).</summary>
 internal static class RegionLocalMutations
 {
-    private const string Requests = "src/Toystore.Node/Requests/";
-
     public static IReadOnlyList<Mutation> All { get; } =
     [
         .. new Mutation[]
@@ -19,16 +17,6 @@ internal static class RegionLocalMutations
                     "CoordinateWriteAsync(view,",
                     "CoordinateWriteAsync(IsPlanted && view.IsLocal(key.Span) ? snapshot : view,"
                 )
-            ),
-            new(
-                "batch-mixes-local-and-global",
-                "A local key joins a batch of global ones.",
-                new Edit(
-                    Requests + "Plain/RequestBatch.cs",
-                    "_cluster.For(key) == _cluster",
-                    "((IsPlanted && !IsLocal) || _cluster.For(key) == _cluster)"
-                ),
-                new Edit(Requests + "Plain/OpenBatches.cs", "new Lanes())[kind, isLocal];", "new Lanes())[kind, isLocal && !IsPlanted];")
             ),
             new(
                 "condition-on-local-key",

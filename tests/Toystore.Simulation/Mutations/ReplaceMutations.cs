@@ -14,8 +14,8 @@ internal static class ReplaceMutations
                 "A write replaces what its coordinator holds, and asks no other owner.",
                 new Edit(
                     "src/Toystore.Node/Requests/Plain/WriteCoordinator.cs",
-                    "await reader.AskAsync(cluster, request.Key, covering,",
-                    "await reader.AskAsync(cluster, request.Key, IsPlanted ? 1 : covering,"
+                    "await reader.AskAsync(cluster, request.Key, covering, request.Sloppy",
+                    "await reader.AskAsync(cluster, request.Key, IsPlanted ? 1 : covering, request.Sloppy"
                 )
             ),
         }.Select(mutation => mutation with { From = From }),

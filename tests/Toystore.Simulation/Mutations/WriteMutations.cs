@@ -1,13 +1,13 @@
+using Toystore.Simulation.Worlds;
+
 namespace Toystore.Simulation.Mutations;
 
 /// <summary>Mistakes in coordinating writes.</summary>
 internal static class WriteMutations
 {
-    private const string Conditional = "src/Toystore.Node/Rounds/ConditionalWork.cs";
+    private const string Conditional = "src/Toystore.Node/Running/ConditionalWrites.cs";
     private const string WriteCall = "src/Toystore.Node/Requests/QuorumCalls/QuorumWriteCall.cs";
     private const string Router = "src/Toystore.Node/Requests/Router.cs";
-    private const string Queues = "src/Toystore.Node/Rounds/WorkQueues.cs";
-    private const string Digests = "src/Toystore.Node/Requests/Plain/DigestReads.cs";
     private const string Service = "src/Toystore.Node/Engine/PeerService.Storing.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
@@ -15,11 +15,7 @@ internal static class WriteMutations
         new(
             "owner-answers-before-disk",
             "An owner answers that it has stored a write before its disk has.",
-            new Edit(
-                Service,
-                "ReplyTo(write, local, await local.Stored);",
-                "ReplyTo(write, local, IsPlanted ? StoreWrite.Done : await local.Stored);"
-            )
+            new Edit(Service, "kept, await kept.Stored);", "kept, IsPlanted ? StoreWrite.Done : await kept.Stored);")
         ),
         new(
             "owners-need-not-sync",
@@ -53,13 +49,8 @@ internal static class WriteMutations
             "A last write is minted below what other owners hold.",
             new Edit(
                 "src/Toystore.Node/Requests/Plain/WriteCoordinator.cs",
-                "{ Last = last.Last }",
-                "{ Last = IsPlanted ? default : last.Last }"
-            ),
-            new Edit(
-                "src/Toystore.Node/Requests/Plain/WriteCoordinator.Ordering.cs",
-                "{ Last = last }",
-                "{ Last = IsPlanted ? default : last }"
+                "Last = reading.Container!.LastWrite?.Dot ?? default",
+                "Last = IsPlanted ? default : reading.Container!.LastWrite?.Dot ?? default"
             )
         ),
         new(
@@ -72,44 +63,22 @@ internal static class WriteMutations
             )
         ),
         new(
-            "condition-checked-twice-in-a-round",
-            "Two conditional writes of a key may both check before either writes.",
-            new Edit(Queues, "earlier.Key != next.Key", "(IsPlanted || earlier.Key != next.Key)"),
-            new Edit( // without it the second one would notice when it writes, and look again
+            "condition-not-checked",
+            "The leader carries out a conditional write whatever its key holds.",
+            new Edit(
                 Conditional,
-                "!isRetry ? Coverage.Read",
-                "!isRetry && !IsPlanted ? Coverage.Read"
-            )
-        ),
-        new(
-            "condition-checked-by-too-few",
-            "A conditional write reads R owners where R + W > N does not hold.",
-            new Edit(
-                "src/Toystore.Node/Rounds/KeyReader.cs",
-                "var needed =",
-                "var needed = IsPlanted ? cluster.Ring.QuorumsOf(Slot.Of(key)).Reads :"
-            ),
-            new Edit(Digests, "var needed =", "var needed = IsPlanted ? cluster.Ring.QuorumsOf(slot).Reads :")
-        ),
-        new(
-            "conditional-write-moves-on",
-            "A conditional write whose owner did not answer goes to the next one, and then two may win.",
-            new Edit(
-                "src/Toystore.Node/Requests/WriteRouter.cs",
-                "search.GoesOnAfter(reply)",
-                "search.GoesOnAfter(IsPlanted && reply is PeerReply.Lost or PeerReply.Unreachable or PeerReply.Written(WriteOutcome.Unknown) ? new PeerReply.Written(Handover.Stopping) : reply)"
+                "if (options.Precondition is { } condition &&",
+                "if (!IsPlanted && options.Precondition is { } condition &&"
             )
         ),
         new(
             "retried-condition-replaces-more",
             "The retry of a conditional write replaces what has come beside it since.",
-            new Edit(
-                Conditional,
-                "Seen.Join(isRetry ? Since : current.Context);",
-                "Seen.Join(isRetry && !IsPlanted ? Since : current.Context);"
-            ),
-            new Edit(Conditional, "if (isRetry && Authority.IsVoted)", "if (isRetry && Authority.IsVoted && !IsPlanted)")
-        ),
+            new Edit(Conditional, "if (options.RequestId is { } id &&", "if (!IsPlanted && options.RequestId is { } id &&")
+        )
+        {
+            From = (int)Shape.FirstForgetting,
+        },
         new(
             "requests-without-bound",
             "A node takes any number of requests at once.",
