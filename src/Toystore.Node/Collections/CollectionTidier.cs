@@ -174,7 +174,9 @@ internal sealed class CollectionTidier(
             cache.Remove(key);
         }
 
-        var isSettled = isPlain || head is null || await commands().RunAsync(Words.Of(NodeCommands.Settle, key)) == Reply.Zero;
+        // The leader would only write a head again whose elements are still awaited.
+        var isEarly = record.Siblings.Length == 1 && head is { IsUnconfirmed: false } && head.AwaitsUntil > record.Context.Floor;
+        var isSettled = isPlain || isEarly || head is null || await commands().RunAsync(Words.Of(NodeCommands.Settle, key)) == Reply.Zero;
         if (!isSettled || unknowing || !record.Context.Entries.IsEmpty)
         {
             // Concurrent heads that could not be merged are tried again soon.

@@ -25,6 +25,9 @@ internal readonly record struct AppliedChange(Key Key, Dot Dot, ValueKind Kind, 
     /// <summary>True if the record has the head of a collection now.</summary>
     public bool HasHead { get; init; }
 
+    /// <summary>True if its last write is a head that awaits elements, and so has to be looked at again when the floor has risen.</summary>
+    public bool AwaitsElements { get; init; }
+
     /// <summary>The time until which the old record had a visible value (<see cref="Core.Healing.TreeChange.Showed"/>).</summary>
     public UnixTime Showed { get; init; }
 
@@ -66,9 +69,17 @@ internal readonly record struct AppliedChange(Key Key, Dot Dot, ValueKind Kind, 
             ReplacedHeads =
                 origin == ChangeOrigin.Minted && before.Has(ValueKind.Collection) && !after.Has(ValueKind.Collection) ? before : null,
             HasHead = after.Has(ValueKind.Collection),
+            AwaitsElements = last is not null && IsAwaitingHead(last.Kind, last.Value.Span),
             FieldExpiresAt = ExpiringFields.ExpiryOf(after) ?? default,
             HasSiblings = after.Siblings.Length > 1,
         };
+    }
+
+    /// <summary>True for a version that <see cref="AwaitsElements"/>.</summary>
+    public static bool IsAwaitingHead(ValueKind kind, ReadOnlySpan<byte> value)
+    {
+        const int AwaitedReadingAt = 3 + sizeof(ulong); // a varint, after a head's format, type, flags and digest
+        return kind == ValueKind.Collection && value.Length > AwaitedReadingAt && value[AwaitedReadingAt] != 0;
     }
 }
 

@@ -280,7 +280,7 @@ internal sealed class WriteGroup(
         _members.Add(
             new Member(_turn, record, part)
             {
-                Trace = TraceOf(place, tree, length),
+                Trace = TraceOf(place, tree, length, value),
                 FollowsWrite = followsWrite,
             }
         );
@@ -288,19 +288,20 @@ internal sealed class WriteGroup(
     }
 
     // Returns the follow-up work of the write being added, whose record has `length` bytes.
-    private Replica.WriteTrace TraceOf(in StoreKey place, in TreeChange tree, int length) =>
+    private Replica.WriteTrace TraceOf(in StoreKey place, in TreeChange tree, int length, ReadOnlySpan<byte> value) =>
         new(place.Slot, tree.Key, ReplacesUnknown: false, UntidySlots.SweepableAt(_copy), Restores: false)
         {
             ShortLived = UntidySlots.BeginsShortLife(tree, _copy.Dot.Time) ? place.Key : default,
-            Change = replica.HasListeners ? ChangeOf(place, tree, length) : default,
+            Change = replica.HasListeners ? ChangeOf(place, tree, length, value) : default,
         };
 
-    private AppliedChange ChangeOf(in StoreKey place, in TreeChange tree, int length) =>
+    private AppliedChange ChangeOf(in StoreKey place, in TreeChange tree, int length, ReadOnlySpan<byte> value) =>
         new(place.Key, _copy.Dot, _copy.Kind, ChangeOrigin.Arrived)
         {
             HadHead = _hadHead,
             WasWhollyPacked = _wasWhollyPacked,
             HasHead = _copy.Kind == ValueKind.Collection,
+            AwaitsElements = AppliedChange.IsAwaitingHead(_copy.Kind, value),
             Showed = tree.Showed,
             Shows = tree.Shows,
             Bytes = _copy.Kind == ValueKind.Tombstone ? 0 : length,

@@ -183,7 +183,7 @@ internal sealed class JobParts
         if (change.HadHead || change.HasHead)
         {
             var mayLeaveElementRecords = !change.HasHead && !change.WasWhollyPacked;
-            if (change.HasSiblings || mayLeaveElementRecords)
+            if (change.HasSiblings || change.AwaitsElements || mayLeaveElementRecords)
             {
                 Tidier.Note(change.Key);
             }

@@ -163,8 +163,9 @@ internal sealed class HotKeys(
                 hot.Elements = null; // a busy key would otherwise keep it in memory, whatever the cache's limit
             }
 
+            // The shares of a counter and the head of an empty collection end under a floor, which only a load brings.
             var rest =
-                hot.Record.Has(ValueKind.Counter) ? TimeSpan.Zero // its shares end under a floor, which only a load brings
+                hot.Record.Has(ValueKind.Counter) || hot.Elements is { Collection.Count: 0 } ? TimeSpan.Zero
                 : _bytes > bytesMax ? RestWhenFull
                 : now.Owns(hot.Slot) ? Rest
                 : RestWithoutCopy;

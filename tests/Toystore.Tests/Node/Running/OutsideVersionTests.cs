@@ -167,7 +167,7 @@ public sealed class OutsideVersionTests
 
             for (var minutes = 0; (await cluster.CopyAsync(3, list)).Has(ValueKind.Collection); minutes++)
             {
-                Assert.InRange(minutes, 0, 15);
+                Assert.InRange(minutes, 0, 4);
                 await cluster.PassAsync(60_000);
             }
         });
