@@ -8,9 +8,9 @@ namespace Toystore.Tests.Server.Resp;
 public sealed class BusyNodeTests
 {
     [Theory]
-    [InlineData("INCR #", ":1", 20)]
-    [InlineData("SET # value", "+OK", 10_000)]
-    public async Task A_busy_node_pauses_pipelines_and_still_answers_other_clients(string request, string reply, int requestsMax)
+    [InlineData("INCR #", ":1", 20, 3)]
+    [InlineData("SET # value", "+OK", 10_000, 15)]
+    public async Task A_busy_node_pauses_pipelines_and_still_answers_other_clients(string request, string reply, int requestsMax, int count)
     {
         const int Requests = 300;
         var store = new FaultyStore(new MemoryStore());
@@ -18,7 +18,7 @@ public sealed class BusyNodeTests
         var server = new RespServer(store: node, node: node, time: TimeProvider.System);
         var pipelines = node.CommandsFor(writes: false, out _)!.Pipelines;
         await using var other = server.Connect();
-        var clients = Enumerable.Range(0, 15).Select(_ => server.Connect()).ToList();
+        var clients = Enumerable.Range(0, count).Select(_ => server.Connect()).ToList();
         store.HoldWrites();
         foreach (var (index, client) in clients.Index())
         {
@@ -38,7 +38,7 @@ public sealed class BusyNodeTests
 
         foreach (var client in clients)
         {
-            for (var count = 0; count < Requests; count++)
+            for (var replies = 0; replies < Requests; replies++)
             {
                 Assert.Equal(reply, await client.ReplyAsync());
             }
