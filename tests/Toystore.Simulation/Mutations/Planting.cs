@@ -6,8 +6,8 @@ internal static class Planting
     /// <summary>The placeholder in planted code for "this mutation is chosen".</summary>
     public const string Switch = "IsPlanted";
 
-    /// <summary>The file for the class behind the switch. It is in Core, so that all projects see it.</summary>
-    public const string SwitchFile = "src/Toystore.Core/Planted.cs";
+    /// <summary>The file for the class behind the switch. It is in Abstractions, so that all projects see it.</summary>
+    public const string SwitchFile = "src/Toystore.Abstractions/Planted.cs";
 
     /// <summary>The source of the class behind the switch. Without a namespace, so that it needs no using.</summary>
     public const string SwitchSource = """
