@@ -1,3 +1,4 @@
+using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
@@ -39,8 +40,10 @@ internal sealed class MergedSlots(
     /// <summary>Notes that a request has ended without the log. Call it before the client gets the answer.</summary>
     public void Note(Slot slot)
     {
+        // A leader that has refused a write for lack of W owners refuses its delivery too, so each such write would stop the slot.
         var now = cluster.Now;
-        if (!OwnersInReach(now, slot).Any())
+        var needed = finder.Route is null ? 1 : now.Ring.QuorumsOf(slot).Writes;
+        if (OwnersInReach(now, slot).Count() < needed)
         {
             return;
         }
@@ -99,8 +102,13 @@ internal sealed class MergedSlots(
     private static bool MayUse(Job[] jobs, SlotSet slots) =>
         Array.Exists(jobs, job =>
             !RecordCommands.IsSync(job)
-            && (job.Keys.IsEmpty ? slots.Count > 0 : Array.Exists(job.Keys.ToArray(), key => slots.Contains(Slot.Of(key))))
+            && (KeysOf(job) is { Count: > 0 } keys ? keys.Exists(key => slots.Contains(Slot.Of(key))) : slots.Count > 0)
         );
+
+    private static List<Key> KeysOf(Job job) =>
+        !job.IsTransaction && Job.CommandOf(job.Commands[0]).Name == NodeCommands.Values
+            ? GatheredGets.KeysIn(job.Commands[0][1])
+            : [.. job.Keys];
 
     private Task<SlotSet> JoinSurvey()
     {

@@ -57,6 +57,19 @@ internal sealed class GatheredGets(IWays ways, Deadline deadline)
     public static GatheredGets Open(IWays ways, TimeSpan timeout, TimeProvider time) =>
         _open is { Count: < EnoughKeys } open && open.Ways == ways ? open : _open = new GatheredGets(ways, Deadline.After(timeout, time));
 
+    /// <summary>Returns the keys of a request.</summary>
+    public static List<Key> KeysIn(ReadOnlyMemory<byte> request)
+    {
+        var keys = new List<Key>();
+        var from = new ByteReader(request);
+        while (!from.IsAtEnd && !from.HasFailed)
+        {
+            keys.Add(from.Key());
+        }
+
+        return keys;
+    }
+
     /// <summary>Adds a copy of a key.</summary>
     public void Add(Key key)
     {

@@ -62,6 +62,46 @@ public sealed class MergedSlotsTests
             Assert.Equal("0", await cluster.CallAsync(Asked, $"scard {key}"));
         });
 
+    [Fact]
+    public void Gathered_gets_wait_only_for_their_own_slots() =>
+        LogWorld.Run(Seven, async cluster =>
+        {
+            var key = await MergeAsync(cluster, key => cluster.CallAsync(Asked, $"set {key} v"));
+            var elsewhere = GetAsync("elsewhere");
+            var merged = GetAsync(key);
+            await cluster.PassAsync(200);
+            Assert.Equal((true, false), (elsewhere.IsCompleted, merged.IsCompleted));
+            LetDeliver(cluster, true);
+            Assert.True(await merged);
+
+            async Task<bool> GetAsync(Key wanted)
+            {
+                var gets = cluster.Nodes[Asked].Engine.OpenGets()!;
+                gets.Add(wanted);
+                await gets.RunAsync();
+                return gets.TryValueOf(0, out var value) && value is not null;
+            }
+        });
+
+    [Fact]
+    public void Writes_go_on_while_the_log_is_too_full_for_a_slot_without_enough_owners() =>
+        LogWorld.Run(LogWorld.Five, async cluster =>
+        {
+            var key = cluster.KeyOf(2, 3, 4);
+            cluster.Crash(3);
+            cluster.Crash(4);
+            for (var number = 0; number < 9; number++)
+            {
+                await cluster.AskAsync(1, $"setrange {{{key}}}{number} {8 << 20} x");
+            }
+
+            await cluster.PassAsync(LogWorld.Settling);
+            Assert.Equal("CLUSTERDOWN", await cluster.CallAsync(1, $"incr {{{key}}}n"));
+
+            Assert.Equal("1", await cluster.CallAsync(1, $"sadd {key} a"));
+            Assert.Equal("1", await cluster.CallAsync(1, $"sadd {key} b"));
+        });
+
     // Writes a key on the smaller side of a partition, and heals that. Ends when the node is back with the log, which serves its other keys.
     private static async Task<Key> MergeAsync(TestCluster cluster, Func<Key, Task> writeAsync)
     {
