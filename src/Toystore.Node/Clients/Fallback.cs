@@ -34,7 +34,8 @@ internal sealed class Fallback(MergeSender sender, MergedSlots merged, CurrentCl
         job.Footprint?.Clear(); // only the leader notes which keys an operation has used
         if (job.OnlySlot is { } only)
         {
-            return await MergeAsync(only, job, steps);
+            var reply = await MergeAsync(only, job, steps);
+            return KeyParts.MayFitInHalves(job, reply) ? await KeyParts.RunAsync(job, steps) : reply;
         }
 
         if (job.IsScriptOrTransaction)

@@ -19,6 +19,10 @@ internal static class KeyParts
     /// <summary>True if a job is too long to be tried whole.</summary>
     public static bool MustSplit(Job job) => (job.Keys.Length > Keyspace.KeysMax || job.Bytes > JobCodec.BytesMax) && CanSplit(job);
 
+    /// <summary>True if a job was refused for its size, and can run in parts.</summary>
+    public static bool MayFitInHalves(Job job, Reply reply) =>
+        reply is Reply.Error { Cause: ErrorCause.TooLarge } or Reply.Error { Code: RefusalCode.JobTooLarge } && CanSplit(job);
+
     /// <summary>Runs a job that <see cref="CanSplit"/>. <paramref name="groupOf"/> gives each key its part; null to halve the job.</summary>
     public static async ValueTask<Reply> RunAsync(Job job, ICommandRunner runner, Func<Key, int>? groupOf = null)
     {

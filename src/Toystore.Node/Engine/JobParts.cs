@@ -151,7 +151,7 @@ internal sealed class JobParts
         var reader = new KeyReader(parts.Peers, parts.Reach, parts.Learner, parts.Reader, parts.OwnCopies, copies.Outside, parts.Wheel, time);
         var loader = new CollectionLoader(parts.Replica, parts.Reader, Local, Cache, parts.Limits, time);
         return new Merger(
-            new KeyOpener(reader, Cache, loader, parts.Wheel, time),
+            new KeyOpener(reader, Cache, loader, basis.Seams.OpenBytesMax, parts.Wheel, time),
             reader,
             new ChangeWriter(
                 parts.SetWriter,

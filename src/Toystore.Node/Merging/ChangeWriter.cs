@@ -57,7 +57,7 @@ internal sealed class ChangeWriter(
         plan.Add(keys);
 
         // The client waits only for the first removals of a collection that has ended.
-        var leftovers = plan.Leftovers?.ToList() ?? [];
+        var leftovers = plan.Leftovers ?? [];
         plan.Writes.AddRange(leftovers.Take(LeftoversAtOnce));
         plan.PostponeDrops(keys, includesRemoved: CountFitting(plan.Writes, first: 0) < plan.Writes.Count);
         var attempt = await StoreAsync(cluster, slot, plan, beginBy);
@@ -72,6 +72,15 @@ internal sealed class ChangeWriter(
         plan.Events?.ForEach(happened => streams.Announce(happened.Key, happened.Name));
         _ = RemoveAsync(cluster, slot, leftovers.Skip(LeftoversAtOnce));
         return null;
+    }
+
+    /// <summary>Evicts the collections of an operation that has thrown, since they may have changes that no disk has.</summary>
+    public void Forget(Keyspace keys)
+    {
+        foreach (var key in keys.Keys)
+        {
+            cache.Remove(key.Key);
+        }
     }
 
     private static int CountFitting(List<PlannedWrite> writes, int first)

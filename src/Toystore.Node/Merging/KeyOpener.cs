@@ -9,7 +9,14 @@ using Toystore.Node.Runtime;
 namespace Toystore.Node.Merging;
 
 /// <summary>Opens keys for a merged operation: reads the record of each, and brings its collection into memory.</summary>
-internal sealed class KeyOpener(KeyReader reader, CollectionCache cache, CollectionLoader loader, TimerWheel wheel, TimeProvider time)
+internal sealed class KeyOpener(
+    KeyReader reader,
+    CollectionCache cache,
+    CollectionLoader loader,
+    long openBytesMax,
+    TimerWheel wheel,
+    TimeProvider time
+)
 {
     private const int KeysAtOnce = 64;
 
@@ -19,6 +26,7 @@ internal sealed class KeyOpener(KeyReader reader, CollectionCache cache, Collect
     public async Task<Reply?> OpenAsync(ClusterSnapshot cluster, List<Key> wanted, Keyspace keys, Deadline deadline)
     {
         var now = UnixTime.From(keys.Now);
+        var bytes = keys.Keys.Sum(BytesOf);
         foreach (var some in wanted.Chunk(KeysAtOnce))
         {
             foreach (var (key, failure) in await Task.WhenAll(some.Select(key => OpenAsync(cluster, key, now, deadline))))
@@ -29,11 +37,22 @@ internal sealed class KeyOpener(KeyReader reader, CollectionCache cache, Collect
                 }
 
                 keys.Open(key);
+                bytes += BytesOf(key);
+            }
+
+            if (bytes > openBytesMax && keys.Keys.Count > 1)
+            {
+                return Errors.Of(
+                    ErrorCause.TooLarge,
+                    $"A command or a transaction may use at most {openBytesMax >> 20} MiB of keys; nothing was done. Split it."
+                );
             }
         }
 
         return null;
     }
+
+    private static long BytesOf(OpenKey key) => key.Found.String?.Bytes.Length ?? key.Found.Collection?.Size ?? 0;
 
     private async Task<(StoredKey? Key, Reply? Failure)> OpenAsync(ClusterSnapshot cluster, Key key, UnixTime now, Deadline deadline)
     {

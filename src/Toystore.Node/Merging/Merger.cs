@@ -85,6 +85,11 @@ internal sealed class Merger(
         {
             return await RunAsync(new MergeRun(cluster, slot, job, keys, needed, deadline));
         }
+        catch
+        {
+            writer.Forget(keys);
+            throw;
+        }
         finally
         {
             keys.End();
@@ -130,6 +135,13 @@ internal sealed class Merger(
         {
             run.Keys.UndoTo(0);
             return RefusalOf(run);
+        }
+
+        // Another node would get an error in the place of this reply, which says that nothing was done.
+        if (run.Keys.Journal.Count > 0 && JobCodec.SizeBound(outcome.Reply) > JobCodec.BytesMax)
+        {
+            run.Keys.UndoTo(0);
+            return JobCodec.TooLarge;
         }
 
         execution.Report(run.Keys, run.Job);
