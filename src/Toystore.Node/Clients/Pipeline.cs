@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Toystore.Calls;
 using Toystore.Commands;
@@ -210,6 +211,7 @@ internal sealed class Pipeline(
             return;
         }
 
+        EnterTraceOf([first]);
         try
         {
             first.Receiver.End(first.Number, await first.Steps(), problem: null);
@@ -228,6 +230,7 @@ internal sealed class Pipeline(
     {
         var operations = batch.Operations;
         operations.RemoveAll(TryWithdraw);
+        EnterTraceOf(operations);
         var jobs = operations.Select(static operation => operation.Job).ToArray();
         var deadline = DeadlineOf(jobs, usual: timeouts * limits.TimeoutOf(batch.Bytes) - DeductionFor(operations));
         var replies =
@@ -271,6 +274,15 @@ internal sealed class Pipeline(
 
         // If the replies of one client have filled the answer, the others come first in the next batch.
         Resume(again is null ? CollectionsMarshal.AsSpan(batch.Lines) : [.. batch.Lines.OrderBy(static line => line.AnsweredAt)]);
+    }
+
+    // The caller may go on for ever in the context of whichever request has begun it.
+    private static void EnterTraceOf(List<Operation> operations)
+    {
+        if (Spans.AreWanted)
+        {
+            Activity.Current = operations.Find(static operation => operation.Span is { IsStopped: false })?.Span;
+        }
     }
 
     // A shared batch is split up, since its other clients need not wait, and the deliveries must not.
@@ -343,8 +355,7 @@ internal sealed class Pipeline(
         operation.GoesAlone = reply is Reply.SendAlone;
         var isUnavailable = reply is Reply.Error { Cause: ErrorCause.Unavailable };
         var isJustLocal = reply is Reply.Error { Code: RefusalCode.JustLocal };
-        var isHalved =
-            reply is Reply.Error { Cause: ErrorCause.TooLarge } or Reply.Error { Code: RefusalCode.JobTooLarge } && KeyParts.CanSplit(job);
+        var isHalved = KeyParts.MayFitInHalves(job, reply);
 
         // Another try of a numbered write may run in the log, so only its client can let it take another way.
         if (job.Try is { } numbered && reply is not Reply.Skipped && !(isJustLocal && RecordCommands.Has(job)))
@@ -424,6 +435,8 @@ internal sealed class Pipeline(
         public IJobReceiver Receiver => receiver;
 
         public int Number => number;
+
+        public Activity? Span { get; } = Spans.Current;
 
         public Line? Line { get; set; }
 
