@@ -113,6 +113,11 @@ internal sealed class LeaderFinder : IDisposable
         {
             await Alarm.EndsBeforeAsync(found, until, _wheel);
         }
+        else if (Route is null && UnheardFarVoters() is { Count: > 0 } far)
+        {
+            // One of them may pass batches on to the leader, and its answer takes longer than a tick.
+            await Alarm.EndsBeforeAsync(Task.WhenAny(found, Task.WhenAll(far.Select(Ask))), Deadline.After(SilentAfter, _time), _wheel);
+        }
 
         return Route;
     }
@@ -164,6 +169,15 @@ internal sealed class LeaderFinder : IDisposable
 
     private Readiness ReadinessOf(NodeId voter) =>
         _said.TryGetValue(voter, out var said) && !said.Until.HasPassed(_time) ? said.Readiness : Readiness.Ready;
+
+    private List<NodeId> UnheardFarVoters()
+    {
+        lock (_lock)
+        {
+            var voters = _cluster.Now.Electorate!.Voters.Members;
+            return [.. voters.Where(voter => _rank.IsFar(voter) && _said.GetValueOrDefault(voter).Until.HasPassed(_time))];
+        }
+    }
 
     private void FollowOwnVoter()
     {

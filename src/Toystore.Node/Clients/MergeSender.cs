@@ -63,7 +63,7 @@ internal sealed class MergeSender(
     {
         var now = current.Now;
         var cluster = reach.GivesUpVoters(now, slot) ? now.Fallback : now;
-        var acceptsStale = limits.StaleReads && !job.RefusesStale;
+        var acceptsStale = (limits.StaleReads || now.Topology.Quorums is { Reads: 1, Overlap: false }) && !job.RefusesStale;
         Reply? refusal = null;
         foreach (var node in CandidatesOf(cluster, slot).Where(node => cluster.IsMember(node) && !reach.IsSuspect(node)))
         {

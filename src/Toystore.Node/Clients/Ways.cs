@@ -69,7 +69,7 @@ internal sealed class Ways(
         {
             var stamp = log.Stamp;
             var reading = asksOwners ? await ReadOwnersAsync(cluster, key, needed, options.Sloppy ?? true, deadline) : default;
-            if (asksOwners && reading.Container is null)
+            if (asksOwners && reading.Container is null && !await HasQuorumBehindOwnerAsync(cluster, key, options, reading, deadline))
             {
                 return reading.Failure(needed);
             }
@@ -167,6 +167,24 @@ internal sealed class Ways(
             _ => null,
         };
 
+    // True if this node's links to some owners are cut, and another owner reaches them. The log then has all that they have acknowledged.
+    private async ValueTask<bool> HasQuorumBehindOwnerAsync(
+        ClusterSnapshot cluster,
+        Key key,
+        ReadOptions options,
+        QuorumReading failed,
+        Deadline deadline
+    ) =>
+        options.R is null
+        && failed.Transient is null
+        && !cluster.Owns(Slot.Of(key))
+        && !ReliesOnLargeReads(cluster.Ring.QuorumsOf(Slot.Of(key)))
+        && await readRouter.ReadAsync(cluster, key, options with { Sloppy = false }, deadline, default) is not ReadOutcome.Unavailable;
+
+    // A cluster whose reads ask one owner, and need not meet a write, has chosen availability.
+    private static bool ReadsAnyCopy(ClusterSnapshot cluster, ReadOptions options) =>
+        !options.RefusesStale && (options.R is { } own ? own == 1 : cluster.Topology.Quorums is { Reads: 1, Overlap: false });
+
     // True for a quorum that is no majority, and would not meet that of the log's requests either.
     private static bool IsBelowOverlap(int? asked, int copies, int ofLog) => asked <= copies / 2 && asked + ofLog <= copies;
 
@@ -202,7 +220,7 @@ internal sealed class Ways(
             return shown;
         }
 
-        if (!reach.AcceptsStale(options) && options is not { R: 1, RefusesStale: false })
+        if (!reach.AcceptsStale(options) && !ReadsAnyCopy(cluster, options))
         {
             return refusal;
         }

@@ -63,6 +63,9 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     /// </summary>
     public HybridTime AwaitsUntil { get; set; }
 
+    /// <summary>The expiry of the collection while its key is not in the leader's memory; null if it has none, or is in use.</summary>
+    public UnixTime? ExpiresAt { get; set; }
+
     /// <summary>True once this node's records have been read.</summary>
     public bool IsLoaded { get; set; }
 

@@ -167,6 +167,18 @@ internal sealed partial class CollectionCache(long share, IHeap? heap, Collectio
         }
     }
 
+    /// <summary>Evicts the collections that have passed their <see cref="CachedCollection.ExpiresAt"/>.</summary>
+    public void RemoveExpired(UnixTime now)
+    {
+        lock (_lock)
+        {
+            foreach (var (key, _) in _byKey.Where(each => each.Value.Value.Cached.ExpiresAt <= now).ToList())
+            {
+                Forget(key);
+            }
+        }
+    }
+
     /// <summary>Notes that the record of an element has changed on this node's disk, and not by a command that ran here.</summary>
     public void NoteArrival(Key record)
     {
@@ -184,6 +196,7 @@ internal sealed partial class CollectionCache(long share, IHeap? heap, Collectio
         }
 
         _lastUsed = cached;
+        cached.ExpiresAt = null;
         Place(node, isStable: promotes || node.List == _stable);
         if (_bytes > _share && !_isMeasurementDue)
         {

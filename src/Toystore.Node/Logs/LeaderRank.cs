@@ -58,6 +58,9 @@ internal sealed class LeaderRank(CurrentCluster cluster, IStore store, KnownSlot
         );
     }
 
+    /// <summary>True for a voter in another region that may be within reach.</summary>
+    public bool IsFar(NodeId voter) => !cluster.Now.IsNear(voter) && !reach.IsOutOfReach(cluster.Now, voter);
+
     /// <summary>True if a node refuses connections.</summary>
     public bool IsRefusing(NodeId node) => reach.IsRefusing(node);
 

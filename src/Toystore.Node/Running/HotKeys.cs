@@ -5,6 +5,7 @@ using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Collections;
 using Toystore.Node.Copies;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Running;
 
@@ -28,10 +29,12 @@ internal sealed class HotKeys(
     private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RestWithoutCopy = TimeSpan.FromSeconds(5); // loading it again takes a round trip
     private static readonly TimeSpan RestWhenFull = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan BetweenExpiries = TimeSpan.FromSeconds(30); // each look visits all collections
 
     private readonly Dictionary<Key, HotKey> _keys = [];
     private readonly Queue<HotKey> _byAge = [];
     private readonly SlotNumbers _needed = SlotNumbers.Of(backlog.NumberWithEffects);
+    private Deadline _nextExpiries;
     private long _bytes;
     private int _unvisited; // the keys that the present sweep has yet to look at
 
@@ -148,6 +151,12 @@ internal sealed class HotKeys(
         {
             _unvisited = _byAge.Count;
         }
+
+        if (_nextExpiries.HasPassed(time))
+        {
+            _nextExpiries = Deadline.After(BetweenExpiries, time);
+            collections.RemoveExpired(UnixTime.From(time.GetUtcNow()));
+        }
     }
 
     /// <summary>Evicts some of the keys that have rested. Returns true if the sweep has more to look at.</summary>
@@ -190,9 +199,15 @@ internal sealed class HotKeys(
         _bytes += hot.Bytes;
     }
 
-    // The key's collection stays in the cache of collections, which has its own limit.
+    // The key's collection stays in the cache of collections, which has its own limit, until it expires.
     private void Evict(HotKey hot)
     {
+        if ((hot.HasRecord || !hot.Record.IsEmpty) && collections.Find(hot.Key) is { } cached)
+        {
+            var now = UnixTime.From(time.GetUtcNow());
+            cached.ExpiresAt = hot.HeadAt(now) is { HasRecords: true } head ? head.ExpiresAt : now;
+        }
+
         _keys.Remove(hot.Key);
         _bytes -= hot.Bytes;
         if (hot.Number > 0)

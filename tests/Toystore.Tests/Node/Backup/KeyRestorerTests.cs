@@ -124,9 +124,10 @@ public sealed class KeyRestorerTests
             var restore = await BeginAsync(cluster, RestoreMode.Missing);
             var other = Enumerable.Range(0, 4).Except(owners).Single();
             cluster.Nodes[owners[0]].Clock.Ahead = TimeSpan.FromSeconds(-seconds);
-            Array.ForEach(owners, owner => cluster.Link(other, owner).Delay = static () => TimeSpan.FromMilliseconds(20));
+            await cluster.AskAsync(other, "exists first"); // finds the leader
+            cluster.Delay(other, static request => request is PeerRequest.Store, 200, owners);
             var sending = SendAsync(cluster, other, restore, Entry(Last, "old"));
-            await cluster.PassAsync(30);
+            await cluster.PassAsync(100);
             await cluster.PutAsync(owners[0], Last, "new");
             Assert.Equal(Restored.Added, await sending);
             Assert.Equal("new", await cluster.ReadAsync(owners[1], Last));
@@ -218,6 +219,7 @@ public sealed class KeyRestorerTests
             Assert.Equal(Restored.Again, await SendAsync(cluster, 0, restore, Entry(Cart, "old")));
             Assert.Equal(Restored.Again, await SendAsync(cluster, 0, restore, Entry(Cart, "old")));
             cluster.Nodes[1].Store.Rule = static _ => StoreWrite.Done;
+            await cluster.PassAsync(3000); // until the log commits again
             Assert.Equal(Restored.Added, await SendAsync(cluster, 0, restore, Entry(Cart, "old")));
             cluster.Crash(0);
             Assert.Equal(1, await cluster.RecordsAsync(1));
@@ -321,7 +323,8 @@ public sealed class KeyRestorerTests
 
     private static async Task<List<string?>> VersionsAsync(TestCluster cluster, Key key)
     {
-        var page = await cluster.Nodes[0].Engine.Backup.ReadSlotsAsync(new([Slot.Of(key).Index], SlotDetail.Values, [], null), default);
+        var query = new SlotQuery([Slot.Of(key).Index], SlotDetail.Values, [], null) { Cut = await BackupWorld.CutAsync(cluster, 0) };
+        var page = await cluster.Nodes[0].Engine.Backup.ReadSlotsAsync(query, default);
         return
         [
             .. page.Entries.Single().Versions.Select(static its => its is { } value ? Encoding.UTF8.GetString(value.Bytes.Span) : null),

@@ -49,19 +49,19 @@ public sealed class SurveyTests
     [InlineData(true)]
     [InlineData(false)]
     public void A_hint_that_is_delivered_while_a_slot_is_read_is_seen_in_one_of_its_places(bool isOfCut) =>
-        TestCluster.Run(Five, async cluster =>
+        TestCluster.Run(Five with { Set = static options => options.Timeout = TimeSpan.FromSeconds(10) }, async cluster =>
         {
             var (owners, others) = await WriteToStandInsAsync(cluster, node => cluster.PutAsync(node, Cart, "a"));
 
             // The question for copies reaches the owners at once, and the stand-ins when they have delivered.
-            cluster.Delay(owners[0], IsForCopies, 1900, others);
+            cluster.Delay(owners[0], IsForCopies, 9000, others);
             var query = new SlotQuery([Slot.Of(Cart).Index], SlotDetail.Keys, [], null);
             var reading = isOfCut
                 ? AskAsync(cluster, owners[0], Cart, SlotDetail.Keys)
                 : cluster.Nodes[owners[0]].Engine.Backup.ReadSlotsAsync(query, default);
             await cluster.PassAsync(10);
             cluster.Heal();
-            await cluster.PassAsync(1800);
+            await cluster.PassAsync(8500);
             Assert.False(reading.IsCompleted);
             Assert.Equal(1, await cluster.RecordsAsync(owners[1]));
             var page = await reading;

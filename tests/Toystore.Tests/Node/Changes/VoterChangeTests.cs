@@ -161,8 +161,13 @@ public sealed class VoterChangeTests
     private static Topology NewestOf(TestCluster cluster) =>
         cluster.Nodes.Select(static node => node.Engine.Snapshot.Topology).MaxBy(static topology => topology.Epoch.Number)!;
 
-    private static void Follow(TestCluster cluster, Topology topology) =>
-        cluster.Nodes.FindAll(static node => node.IsUp).ForEach(node => node.Engine.Follow(topology));
+    // The register removes lost voters with the change that removes their nodes.
+    private static Topology Follow(TestCluster cluster, Topology topology)
+    {
+        var decided = topology.With(VoterChoice.WithoutRemoved(topology.Settings.Electorate!, topology));
+        cluster.Nodes.FindAll(static node => node.IsUp).ForEach(node => node.Engine.Follow(decided));
+        return decided;
+    }
 
     // The copies have the counter as 1, and the log as 2, until the links are healed.
     private static async Task LeaveUnwrittenAsync(TestCluster cluster, int? missedBy = null)
@@ -185,8 +190,7 @@ public sealed class VoterChangeTests
     {
         var planned = cluster.Nodes[3].Engine.Snapshot.Topology.After(ChangeConsent.LostWrites | ChangeConsent.StoppedForGood, change);
         var moving = planned.Advance(planned.Nothing(), Moving.NoLimits)!;
-        Follow(cluster, moving);
-        return moving;
+        return Follow(cluster, moving);
     }
 
     private static async Task FinishAsync(TestCluster cluster, Topology topology)
@@ -210,7 +214,6 @@ public sealed class VoterChangeTests
         var running = cluster.Nodes.FindAll(static node => node.IsUp);
         var merged = running.ToDictionary(static node => node.Id, static node => node.Engine.Known.Standing.Stayed);
         var next = topology.Advance(topology.AllDone() with { Merged = merged }, limits) ?? topology;
-        Follow(cluster, next);
-        return next;
+        return Follow(cluster, next);
     }
 }

@@ -44,23 +44,24 @@ public sealed partial class AfterFallbackTests
             await cluster.CallAsync(owners[2], "scard {t}");
         });
 
-    // Each write begins with the number of the owner that takes it, with a stand-in. Owners 1 and 2 merge theirs before owner 0 is back.
+    // Each write begins with the number of the owner that takes it, with a stand-in of its own. Owners 1 and 2 merge theirs before owner 0
+    // is back.
     private static void AssertAfterMerge(string writes, string read, string wanted, Func<TestCluster, int[], Task>? whenHealed = null) =>
-        Unpacked.RunAlsoPacked(Five, async cluster =>
+        Unpacked.RunAlsoPacked(Five with { Members = 6 }, async cluster =>
         {
             var owners = cluster.OwnersOf("{t}");
-            int[] standIns = [.. Enumerable.Range(0, 5).Except(owners)];
+            int[] standIns = [.. Enumerable.Range(0, 6).Except(owners)];
             await cluster.AskAsync(owners[0], "sadd {t} a");
             await cluster.PassAsync(3000);
             foreach (var write in writes.Split("; "))
             {
                 var owner = write[0] - '0';
-                Join(cluster, owners[owner], standIns[owner == 2 ? 1 : 0]);
+                Join(cluster, owners[owner], standIns[owner]);
                 Assert.Contains(await cluster.CallAsync(owners[owner], write[2..]), (string[])["OK", "1"]);
                 await cluster.PassAsync(5);
             }
 
-            Assert.Equal("1", await AskPairAsync(cluster, owners[1], owners[2], "sismember {t} b"));
+            Assert.Equal("1", await AskMajorityAsync(cluster, [.. owners[1..], .. standIns[1..]], "sismember {t} b"));
             await cluster.PassAsync(5000);
             cluster.Heal();
             await (whenHealed?.Invoke(cluster, owners) ?? Task.CompletedTask);

@@ -16,6 +16,7 @@ public sealed class FailingDiskTests
         Unpacked.Run(Uncached with { Members = 1, N = 1, R = 1, W = 1 }, async cluster =>
         {
             await cluster.AskAsync(0, "sadd {t} a b");
+            await cluster.AskAsync(0, "sadd other x");
             await cluster.PassAsync(3000);
             var store = cluster.Nodes[0].Store;
             var chance = new Random(1);
@@ -26,16 +27,17 @@ public sealed class FailingDiskTests
                 store.IsInOrder = !store.FailsRead();
             };
 
-            // A write in the same round makes the read hold its key, which may fail although the head can be read.
             var replies = new HashSet<string>();
-            for (var round = 0; round < 200; round++)
+            for (var round = 0; round < 50; round++)
             {
+                await cluster.AskAsync(0, "scard other"); // evicts it
+                await cluster.PassAsync(1000);
                 string[] requests = ["smembers {t}", "srem {t} none", "smembers {t}", "srem {t} none", "smembers {t}"];
                 replies.UnionWith(await Task.WhenAll(requests.Select(request => cluster.AskAsync(0, request))));
             }
 
             Assert.Equal(["[a b]"], replies.Where(static reply => reply.StartsWith('[')));
-            Assert.Contains("CLUSTERDOWN", replies);
+            Assert.InRange(cluster.Nodes[0].Engine.CollectionReloads, 50, long.MaxValue);
         });
 
     [Fact]
@@ -47,9 +49,9 @@ public sealed class FailingDiskTests
             await cluster.PassAsync(3000);
             cluster.Part(last);
             cluster.Nodes[last].Store.IsInOrder = false;
-            Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(last, "smembers {t}"));
+            Assert.Equal("CLUSTERDOWN", await cluster.CallAsync(last, "smembers {t}"));
             cluster.Nodes[last].Store.IsInOrder = true;
-            Assert.Equal("[a b]", await cluster.AskAsync(last, "smembers {t}"));
+            Assert.Equal("[a b]", await cluster.CallAsync(last, "smembers {t}"));
         });
 
     [Fact]

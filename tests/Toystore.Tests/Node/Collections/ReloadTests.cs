@@ -19,6 +19,7 @@ public sealed class ReloadTests
         {
             for (var pass = 1; pass <= 4; pass++)
             {
+                await cluster.PassAsync(250); // until the leader lets go of what its cache has evicted
                 var before = cluster.Nodes[0].Engine.CollectionReloads;
                 foreach (var lists in Enumerable.Range(0, Lists).Chunk(atOnce))
                 {
@@ -92,7 +93,7 @@ public sealed class ReloadTests
                 }
 
                 await cluster.PassAsync(LogWorld.Settling);
-                cluster.Nodes[0].Store.Paging = () => cluster.PassAsync(100);
+                cluster.Nodes[0].Store.Naming = () => cluster.PassAsync(100);
                 await scenario(cluster);
             }
         );

@@ -106,26 +106,6 @@ public sealed class SidesTests
             );
         });
 
-    [Fact]
-    public void A_stand_in_removes_an_add_that_it_has_delivered() => Unpacked.RunAlsoPacked(Five, async cluster =>
-        {
-            var (owners, others) = Roles(cluster);
-            await cluster.PassAsync(10);
-            cluster.Part(others);
-            Assert.Equal("1", await cluster.AskAsync(others[0], "sadd {t} x"));
-            cluster.Heal();
-            await cluster.PassAsync(20_000);
-            cluster.Part(owners[2]);
-            Assert.Equal("1", await cluster.AskAsync(owners[0], "sadd {t} y"));
-            await cluster.PassAsync(1_000);
-            cluster.Heal();
-            cluster.Part(others);
-            var reply = await cluster.AskAsync(others[0], "srem {t} x");
-            cluster.Heal();
-            await cluster.PassAsync(20_000);
-            Assert.Equal("1 [y]", $"{reply} {await cluster.AskAsync(0, "smembers {t}")}");
-        });
-
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

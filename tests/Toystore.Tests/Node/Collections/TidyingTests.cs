@@ -45,6 +45,7 @@ public sealed class TidyingTests
             for (var second = 0; second < 3 * EntriesMax; second++)
             {
                 await WriteEntryAsync(cluster, write, $"entry{second:0000}");
+                await cluster.PassAsync(10);
                 if (second == 0)
                 {
                     bytesOfEntry = cluster.Nodes[0].Engine.CollectionBytes;

@@ -94,7 +94,7 @@ public sealed class EvictionTests
         });
 
     [Fact]
-    public void A_new_mark_and_a_restart_find_the_stored_keys_and_evict_the_oldest() => TestCluster.Run(Three, static async cluster =>
+    public void A_new_mark_and_a_restart_find_the_stored_keys_and_evict_the_oldest() => Promptly.Run(Three, static async cluster =>
         {
             await WriteAsync(cluster, "set c:old# $", 2 * Fill);
             await cluster.PassAsync(1000);
@@ -133,7 +133,7 @@ public sealed class EvictionTests
     [InlineData(true, "$")]
     [InlineData(false, "$")]
     [InlineData(false, "$$$$$$$$$$$$$$$$$$$$")]
-    public void Expired_fields_take_no_room_and_leave_the_disk(bool isMarkedFirst, string value) => TestCluster.Run(Three, async cluster =>
+    public void Expired_fields_take_no_room_and_leave_the_disk(bool isMarkedFirst, string value) => Promptly.Run(Three, async cluster =>
         {
             await MarkAsync(cluster, isMarkedFirst ? [Mark] : []);
             await WriteAsync(cluster, $"hset c:# stays 1 goes {value}", 5);

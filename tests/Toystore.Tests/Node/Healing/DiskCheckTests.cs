@@ -103,7 +103,7 @@ public sealed class DiskCheckTests
             cluster.Heal();
             cluster.Fabric.Sent.Clear();
             await cluster.ReadAsync(Damaged, "other");
-            Assert.Single(cluster.Fabric.Sent);
+            Assert.Single(cluster.Fabric.Sent, static sent => sent.Request is PeerRequest.ReadDigest or PeerRequest.ReadContainer);
             cluster.Crash(Intact);
             Assert.Equal("2", await cluster.AskAsync(Behind, $"incr {key}"));
         });

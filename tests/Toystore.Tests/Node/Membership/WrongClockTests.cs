@@ -22,7 +22,7 @@ public sealed class WrongClockTests
     [Theory]
     [InlineData(60)]
     [InlineData(-60)]
-    public void A_leader_whose_clock_jumps_gives_up_its_roles_until_the_clock_is_fixed(int seconds) => Run(Three, async (cluster, key) =>
+    public void A_leader_whose_clock_jumps_hands_over_and_locks_end_on_time(int seconds) => Run(Three, async (cluster, key) =>
         {
             SetClock(cluster, seconds, 0);
             Assert.NotEqual("OK", await TakeAsync(cluster, 0, key));
@@ -34,7 +34,7 @@ public sealed class WrongClockTests
             SetClock(cluster, 0, 0);
             await cluster.PassAsync(12_000);
             await AssertHeldAsync(cluster, key);
-            Assert.Equal("n1", await LeaderAsync(cluster, key));
+            Assert.Equal("n2", await LeaderAsync(cluster, key));
             await cluster.PassAsync(20_000);
             Assert.Equal("OK", await TakeAsync(cluster, 0, key));
             Assert.Equal(

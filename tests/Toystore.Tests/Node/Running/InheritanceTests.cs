@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
@@ -118,7 +119,9 @@ public sealed class InheritanceTests
             await cluster.PassAsync(10_000);
             Assert.False(starting.IsCompleted);
 
-            await cluster.StartAsync(2);
+            var disk = await cluster.Nodes[2].Store.CopyAsync();
+            disk.Trees.Suspect(Slot.Of("n")); // a real process scans all slots when it starts
+            await cluster.StartWithAsync(2, disk);
             await starting;
             Assert.Equal("2", await cluster.AskAsync(0, "incr n"));
         });
