@@ -55,8 +55,8 @@ internal sealed class BenchCluster : IAsyncDisposable
     /// <summary>True if the nodes present themselves as single Redis servers, which earlier builds cannot.</summary>
     public bool IsStandalone { get; init; }
 
-    /// <summary>True to found the cluster with the replicated log. A build that has none ignores this.</summary>
-    public bool HasLog { get; init; }
+    /// <summary>The node that was last elected to lead the log; 0 for a build that has none.</summary>
+    public int Leader => _elected.LastOrDefault();
 
     /// <summary>More arguments of <c>toystore serve</c>.</summary>
     public string[] Arguments { get; init; } = [];
@@ -154,20 +154,15 @@ internal sealed class BenchCluster : IAsyncDisposable
             .. IsStandalone ? (string[])["--redis-mode", "standalone"] : [],
             .. Arguments,
             "--log-level",
-            HasLog ? "Information" : "Warning",
+            "Information", // says who leads
             "--parent-pid",
             $"{Environment.ProcessId}",
         ]);
-        if (HasLog)
-        {
-            info.Environment["TOYSTORE_TEST_LOG"] = "1";
-        }
-
         var process = Process.Start(info)!;
         _nodes[node - 1] = process;
         process.OutputDataReceived += (_, line) =>
         {
-            if (HasLog && line.Data?.Contains("This node leads the log", StringComparison.Ordinal) == true)
+            if (line.Data?.Contains("This node leads the log", StringComparison.Ordinal) == true)
             {
                 _elected.Enqueue(node);
             }
@@ -189,14 +184,14 @@ internal sealed class BenchCluster : IAsyncDisposable
     /// <summary>A file or folder of this name, beside the nodes' own.</summary>
     public string PathOf(string name) => Path.Combine(_folder, name);
 
-    /// <summary>Starts all, waits until they serve and rest, and returns a node that leads neither the log nor the hub's slots.</summary>
-    /// <remarks>Without the log, node 1 is the hub, and every node leads its share of the other slots.</remarks>
+    /// <summary>Starts all, waits until they serve and rest, and returns a node that does not lead the log.</summary>
+    /// <remarks>In 0.9.0, node 1 runs the commands that span slots, and every node leads its share of the others.</remarks>
     public async Task<int> StartForFollowerAsync()
     {
         await StartAsync();
         await Client.IncrementAsync("elected"); // waits for a leader
         await RestAsync();
-        return _elected.LastOrDefault() == 2 ? 3 : 2;
+        return Leader == 2 ? 3 : 2;
     }
 
     /// <summary>Says which nodes have led the log, and whether that spoils a run through <paramref name="follower"/>.</summary>

@@ -4,7 +4,7 @@ using StackExchange.Redis;
 namespace Toystore.Benchmarks;
 
 /// <summary>
-/// The longest time without an <c>INCR</c> of one key, at five nodes, while its leader is killed, restarted, stopped and continued.
+/// The longest time without an <c>INCR</c> of one key, at five nodes, while the leader is killed, restarted, stopped and continued.
 /// </summary>
 internal static class Failover
 {
@@ -14,26 +14,24 @@ internal static class Failover
     public static async Task<int> RunAsync(TextWriter output)
     {
         await using var cluster = new BenchCluster(5, FirstPort, "os") { IsStandalone = true };
-        await cluster.StartAsync();
-        var key = 0;
-        while ((await cluster.Client.PlacementAsync($"{key}")).Owners[0] != "n5")
-        {
-            key++;
-        }
+        await cluster.StartForFollowerAsync();
 
-        await using var redis = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{cluster.RedisPortOf(1)}");
+        // The last node is the last to stand for election.
+        await using var redis = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{cluster.RedisPortOf(5)}");
         await ObserveAsync("no fault", static () => Task.CompletedTask);
-        await ObserveAsync("SIGKILL", () => cluster.KillAsync(5));
+        var killed = cluster.Leader;
+        await ObserveAsync("SIGKILL", () => cluster.KillAsync(killed));
         await ObserveAsync("restart", () =>
         {
-            cluster.Start(5);
-            return cluster.ReadyAsync(5);
+            cluster.Start(killed);
+            return cluster.ReadyAsync(killed);
         });
+        var stopped = cluster.ProcessIds.ElementAt(cluster.Leader - 1);
         await ObserveAsync("SIGSTOP", () => SignalAsync("-STOP"));
         await ObserveAsync("SIGCONT", () => SignalAsync("-CONT"));
         return 0;
 
-        Task SignalAsync(string signal) => Process.Start("kill", [signal, $"{cluster.ProcessIds.Last()}"]).WaitForExitAsync();
+        Task SignalAsync(string signal) => Process.Start("kill", [signal, $"{stopped}"]).WaitForExitAsync();
 
         async Task ObserveAsync(string name, Func<Task> fault)
         {
@@ -46,7 +44,7 @@ internal static class Failover
             {
                 try
                 {
-                    await redis.GetDatabase().StringIncrementAsync($"{key}");
+                    await redis.GetDatabase().StringIncrementAsync("counter");
                     if (watch.Elapsed - last > longest)
                     {
                         longest = watch.Elapsed - last;

@@ -3,7 +3,7 @@ using System.CommandLine;
 namespace Toystore.Benchmarks.Programs;
 
 /// <summary>
-/// The rates of a build with the replicated log, in turn with other builds and Redis: real programs and pipelines, with <c>fsync</c>,
+/// The rates of this build, in turn with other builds and Redis: real programs and pipelines, with <c>fsync</c>,
 /// through a node that does not lead. Needs Node.js for BullMQ.
 /// </summary>
 /// <remarks>
@@ -53,7 +53,7 @@ internal static class LogGates
         var warmUp = Override("--warm-up", "The seconds before a run is measured", static length => length.WarmUpSeconds);
         var seconds = Override("--seconds", "The seconds of a run that are measured", static length => length.Seconds);
         var rounds = Override("--rounds", "The runs of each load at each server", static length => length.Rounds);
-        var command = new RootCommand("Compares a build that has the log with other builds.")
+        var command = new RootCommand("Compares this build with other builds.")
         {
             dll,
             builds,
@@ -128,7 +128,6 @@ internal static class LogGates
                         {
                             Executable = build.Path,
                             IsStandalone = true,
-                            HasLog = build == own,
                         };
                         var follower = await cluster.StartForFollowerAsync();
                         await MeasureAsync(new Contender(build.Name, cluster.RedisPortOf(follower), () => cluster.Processor));

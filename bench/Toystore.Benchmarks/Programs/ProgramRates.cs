@@ -51,7 +51,7 @@ internal static class ProgramRates
         return command.Parse(args).InvokeAsync();
     }
 
-    // BullMQ's default prefix comes last, because it draws all slots to the hub, where the other programs would then run too.
+    // BullMQ's default prefix comes last: 0.9.0 draws its slots to one node, where the other programs would then run too.
     private static async Task<RedisLoad[]> LoadsAsync(TextWriter output, int jobs, List<BenchCluster> clusters, string[] chosen)
     {
         BenchCluster? ClusterAt(int port) => clusters.Find(cluster => cluster.RedisPortOf(1) == port);

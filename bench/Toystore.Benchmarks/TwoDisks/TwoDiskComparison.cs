@@ -157,7 +157,7 @@ internal sealed class TwoDiskComparison(TextWriter output) : IAsyncDisposable
 
     private async Task<(BenchCluster Cluster, int Follower)> StartToystoreAsync(string dll)
     {
-        var cluster = Keep(new BenchCluster(3, FirstPort, "fsync") { Executable = dll, HasLog = true });
+        var cluster = Keep(new BenchCluster(3, FirstPort, "fsync") { Executable = dll });
         var follower = await cluster.StartForFollowerAsync();
         var pinned = new ToystoreHttpClient(
             new ToystoreHttpOptions

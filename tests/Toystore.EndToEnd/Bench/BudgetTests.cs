@@ -5,14 +5,14 @@ using Toystore.EndToEnd.Processes;
 namespace Toystore.EndToEnd.Bench;
 
 /// <summary>
-/// What one request costs three warm nodes with <c>fsync</c>, summed over all of them. The client's node is not the hub. Pipelines are 50
+/// What one request costs three warm nodes with <c>fsync</c>, summed over all of them. The client's node does not lead. Pipelines are 50
 /// connections of 16 requests, on 10,000 keys.
 /// </summary>
 [FullCheck]
 [Collection(nameof(TimedTests))]
 public sealed partial class BudgetTests : RealProcessTests
 {
-    private const int RunsMax = 6; // the first ones take ballots, and run code that the runtime has not optimized yet
+    private const int RunsMax = 6; // the first ones run code that the runtime has not optimized yet
 
     [Theory]
     [InlineData(50, 16, 100_000, "INCR counter:__rand_int__", 4.5)]
@@ -21,8 +21,8 @@ public sealed partial class BudgetTests : RealProcessTests
     public async Task A_command_stays_within_its_budget(int connections, int pipeline, int requests, string request, double allocatedMax)
     {
         var cluster = await StartAsync();
-        await RunAsync("redis-benchmark", "-p", $"{cluster[2].RedisPort}", "-n", "1", "MSETNX", "counter", "0", "other", "0"); // to the hub
-        string[] load = ["-p", $"{cluster[2].RedisPort}", "-c", $"{connections}", "-P", $"{pipeline}", "-n", $"{requests}", "-r", "10000"];
+        var port = await FollowerPortAsync(cluster);
+        string[] load = ["-p", port, "-c", $"{connections}", "-P", $"{pipeline}", "-n", $"{requests}", "-r", "10000"];
         await CheckAsync(cluster, requests, new Cost(allocatedMax), () =>
             RunAsync("redis-benchmark", [.. load, "-q", .. request.Split(' ')])
         );
@@ -36,12 +36,16 @@ public sealed partial class BudgetTests : RealProcessTests
         File.Copy(Path.Combine(AppContext.BaseDirectory, "Programs", "queues", "package.json"), Path.Combine(Root, "package.json"));
         await RunAsync("npm", "install", "--no-audit", "--no-fund", "--omit=optional");
         var cluster = await StartAsync();
+        var port = await FollowerPortAsync(cluster);
         var budget = new Cost(AllocatedKilobytes: 240, SentKilobytes: 14, ScriptRuns: 2.4);
-        await CheckAsync(cluster, Jobs, budget, () => RunAsync("node", "bullmq.js", $"{cluster[2].RedisPort}", $"{Jobs}", "10"));
+        await CheckAsync(cluster, Jobs, budget, () => RunAsync("node", "bullmq.js", port, $"{Jobs}", "10"));
     }
 
     [GeneratedRegex(@"bytes_received:(\d+)")]
     private static partial Regex BytesReceived();
+
+    private static async Task<string> FollowerPortAsync(RealCluster cluster) =>
+        $"{cluster.OtherThan(await cluster.LeaderAsync(Cancel)).RedisPort}";
 
     private Task<RealCluster> StartAsync() => StartClusterAsync(new ClusterShape(3) { IsStandalone = true });
 

@@ -4,7 +4,7 @@ using Toystore.EndToEnd.Workloads;
 namespace Toystore.EndToEnd.Healing;
 
 /// <summary>
-/// A cluster that was hurt repairs itself, with nobody asking: a node killed, a disk wiped, a node cut off for a minute, one after the
+/// A cluster that was hurt repairs itself, with nobody asking: a node killed, a disk wiped, a node cut off meanwhile, one after the
 /// other under load.
 /// </summary>
 [ManyProcessors]
@@ -13,14 +13,15 @@ public sealed class HealingTests : RealProcessTests
     private const int ClientsPerNode = 2;
     private const int KeysBefore = 4000;
 
-    private static readonly TimeSpan CutFor = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(15);
 
     private readonly List<string> _times = [];
     private long _since;
 
-    [Fact]
-    public async Task Killed_wiped_and_partitioned_nodes_heal_without_losing_writes_or_reviving_deletes()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(60, Traits = ["Category", "FullCheck"])]
+    public async Task Killed_wiped_and_partitioned_nodes_heal_without_losing_writes_or_reviving_deletes(int cutSecondsMin)
     {
         var network = KeepLongest(await PrivateNetwork.CreateAsync(Cancel));
         var cluster = await StartClusterAsync(
@@ -72,7 +73,7 @@ public sealed class HealingTests : RealProcessTests
 
         await Polling.UntilAsync(
             "n5 has been cut off long enough",
-            () => TimeProvider.System.GetElapsedTime(cutAt) > CutFor || clients.IsCompleted,
+            () => TimeProvider.System.GetElapsedTime(cutAt).TotalSeconds > cutSecondsMin || clients.IsCompleted,
             Cancel
         );
         await network.RepairAsync(Cancel);
@@ -104,7 +105,7 @@ public sealed class HealingTests : RealProcessTests
             await Copies.CheckAsync(node, history);
         }
 
-        Took($"{history.KeysSince(0).Count} keys read from one copy through each of five nodes");
+        Took($"{history.Keys().Count} keys read from one copy through each of five nodes");
         TestContext.Current.TestOutputHelper?.WriteLine(
             $"{history.Acknowledged} writes and deletes acknowledged\n{string.Join('\n', _times)}"
         );

@@ -10,14 +10,17 @@ public sealed class RollingRestartTests : RealProcessTests
 {
     private const int Rounds = 10;
 
-    [Fact]
-    public async Task No_request_fails_twice_while_one_node_after_the_other_is_drained_and_restarted()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3, Traits = ["Category", "FullCheck"])]
+    public async Task No_request_fails_twice_while_nodes_are_drained_and_restarted_beginning_with_the_leader(int restarts)
     {
         var cluster = await StartClusterAsync(new ClusterShape(3));
         var doors = cluster.Nodes.SelectMany(node => (string[])["--node", node.HttpAddress]).ToArray();
-        foreach (var node in cluster.Nodes)
+        var leader = await cluster.LeaderAsync(Cancel);
+        foreach (var node in cluster.Nodes.OrderBy(node => node != leader).Take(restarts))
         {
-            var other = cluster.Nodes.First(other => other != node);
+            var other = cluster.OtherThan(node);
             await using var bench = RunningProcess.Toystore([
                 "bench",
                 .. doors,

@@ -142,7 +142,7 @@ public sealed class SteeringTests : RealProcessTests
         foreach (var node in (RealNode[])[paused, others[0]])
         {
             using var client = node.Connect();
-            foreach (var key in history.KeysSince(0))
+            foreach (var key in history.Keys())
             {
                 var read = await client.GetAsync(key, new ReadOptions { Timeout = TimeSpan.FromSeconds(60) }, Cancel);
                 var shown = read switch

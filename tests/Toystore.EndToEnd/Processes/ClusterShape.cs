@@ -34,9 +34,6 @@ internal sealed record ClusterShape(int Nodes)
     /// <summary>True if its nodes see <see cref="RealNode.ManyProcessors"/>, and so have several shards and socket loops.</summary>
     public bool HasManyProcessors { get; init; }
 
-    /// <summary>True if it is founded with a log in the place of ballots.</summary>
-    public bool HasLog { get; init; }
-
     /// <summary>What its nodes ask clients for; null for nothing, which goes on loopback alone.</summary>
     public string? Token { get; init; }
 

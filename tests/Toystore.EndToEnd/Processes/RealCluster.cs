@@ -41,7 +41,6 @@ internal sealed class RealCluster : IAsyncDisposable
                         Token = shape.Token,
                         IsStandalone = shape.IsStandalone,
                         HasManyProcessors = shape.HasManyProcessors,
-                        UsesLog = shape.HasLog,
                     }
             );
         var cluster = new RealCluster(directory, Guid.NewGuid(), nodes);
@@ -100,6 +99,33 @@ internal sealed class RealCluster : IAsyncDisposable
 
     /// <summary>Kills all nodes, as one power cut would.</summary>
     public Task KillAllAsync() => Task.WhenAll(Nodes.Where(node => node.Process.IsRunning).Select(node => node.KillAsync()));
+
+    /// <summary>Waits until a node says that all is well, and returns the id of the log's leader.</summary>
+    public static async Task<string> LeaderIdAsync(ToystoreHttpClient client, CancellationToken cancellationToken)
+    {
+        ClusterStatus? status = null;
+        await Polling.UntilAsync(
+            "all is well, and the log has a leader",
+            async () =>
+            {
+                status = await AskAsync(client, cancellationToken);
+                return status is { Healthy: true, Log.Leader: not null };
+            },
+            cancellationToken
+        );
+        return status!.Log!.Leader!;
+    }
+
+    /// <summary>Waits until all is well, and returns the log's leader.</summary>
+    public async Task<RealNode> LeaderAsync(CancellationToken cancellationToken)
+    {
+        using var client = this[1].Connect();
+        var id = await LeaderIdAsync(client, cancellationToken);
+        return Nodes.Single(node => node.Id == id);
+    }
+
+    /// <summary>Returns the first node but that one.</summary>
+    public RealNode OtherThan(RealNode node) => Nodes.First(other => other != node);
 
     /// <summary>Waits until the node says so of the cluster.</summary>
     public static async Task<ClusterStatus> UntilStatusAsync(

@@ -12,9 +12,6 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
     /// <summary>The variable that makes a node see the processors of a large server.</summary>
     public static readonly KeyValuePair<string, string> ManyProcessors = new("DOTNET_PROCESSOR_COUNT", "24");
 
-    private static readonly KeyValuePair<string, string> WithLog = new("TOYSTORE_TEST_LOG", "1");
-    private static readonly KeyValuePair<string, string>[] None = [];
-
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly List<RunningProcess> _runs = [];
 
@@ -39,9 +36,6 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
 
     /// <inheritdoc cref="ClusterShape.HasManyProcessors"/>
     public bool HasManyProcessors { get; init; }
-
-    /// <inheritdoc cref="ClusterShape.HasLog"/>
-    public bool UsesLog { get; set; }
 
     public Uri Http => new("http://" + HttpAddress);
 
@@ -93,7 +87,7 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
                 ServeWords(["--data", DataDirectory, .. Flags]),
                 Token,
                 Program,
-                [.. HasManyProcessors ? [ManyProcessors] : None, .. UsesLog ? [WithLog] : None]
+                HasManyProcessors ? [ManyProcessors] : []
             )
         );
 

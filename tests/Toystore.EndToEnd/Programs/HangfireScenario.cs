@@ -10,7 +10,7 @@ namespace Toystore.EndToEnd.Programs;
 /// Hangfire: two servers share a queue, and each job runs once. A job that a worker was fetching or finishing when the node died stays in
 /// the list of fetched jobs, from which Hangfire takes it back after minutes. The test does not wait for that, and finds it there.
 /// </summary>
-internal sealed class HangfireScenario(Setting setting, string tag) : Scenario(setting)
+internal sealed class HangfireScenario(Setting setting) : Scenario(setting)
 {
     private const int Servers = 2;
     private const int Workers = 3;
@@ -24,7 +24,7 @@ internal sealed class HangfireScenario(Setting setting, string tag) : Scenario(s
     private IDatabase _redis = null!;
     private int _letters;
 
-    private string Queue => $"{tag}:{Prefix}:queue:default";
+    private string Queue => $"{{hangfire}}:{Prefix}:queue:default";
 
     // Scheduled and recurring jobs are tried here only: after a kill, a lock whose release has failed holds them up for 30 s.
     public override async Task StartAsync()
@@ -32,7 +32,7 @@ internal sealed class HangfireScenario(Setting setting, string tag) : Scenario(s
         for (var server = 0; server < Servers; server++)
         {
             var redis = await ConnectAsync();
-            var options = new RedisStorageOptions { Prefix = $"{tag}:{Prefix}:", FetchTimeout = TimeSpan.FromSeconds(1) };
+            var options = new RedisStorageOptions { Prefix = $"{{hangfire}}:{Prefix}:", FetchTimeout = TimeSpan.FromSeconds(1) };
             _storage = await BlockingAsync(() => new RedisStorage(redis, options));
             _redis = redis.GetDatabase();
             var running = new BackgroundJobServer(

@@ -18,7 +18,7 @@ public sealed class ProgramTests : RealProcessTests
     [InlineData(3, false, Traits = ["Category", "FullCheck"])]
     public async Task Programs_for_redis_go_on_and_lose_nothing_while_a_node_is_killed_and_comes_back(int size, bool isStandalone)
     {
-        var cluster = await StartClusterAsync(
+        var cluster = NewCluster(
             new ClusterShape(size)
             {
                 Durability = "os",
@@ -26,15 +26,20 @@ public sealed class ProgramTests : RealProcessTests
                 IsRedisCluster = !isStandalone,
             }
         );
+        foreach (var node in cluster.Nodes)
+        {
+            node.Flags = isStandalone ? ["--redis-master", "hub"] : []; // so the programs lose their node and the log's leader at once
+        }
+
+        await cluster.StartAsync(Cancel);
         var victim = await MasterAsync(cluster);
-        var tag = await TagOwnedByAsync(victim);
         var nodes = cluster.Nodes.OrderBy(node => node != victim).Select(node => node.RedisAddress).ToList();
         string[] lists = [string.Join(',', nodes), string.Join(',', Enumerable.Reverse(nodes))];
         var outage = new Outage();
         List<Run> runs =
         [
-            .. Scenarios(new Setting("servers", [.. lists.Select(list => $"{list},$CLUSTER=")], outage), tag)
-                .Concat(Scenarios(new Setting("plain", lists, outage), tag))
+            .. Scenarios(new Setting("servers", [.. lists.Select(list => $"{list},$CLUSTER=")], outage))
+                .Concat(Scenarios(new Setting("plain", lists, outage)))
                 .Select(scenario => new Run(scenario)),
         ];
         try
@@ -57,7 +62,7 @@ public sealed class ProgramTests : RealProcessTests
         }
     }
 
-    private static Scenario[] Scenarios(Setting setting, string tag) =>
+    private static Scenario[] Scenarios(Setting setting) =>
         [
             new DistributedCacheScenario(setting),
             new HybridCacheScenario(setting),
@@ -68,7 +73,7 @@ public sealed class ProgramTests : RealProcessTests
             new FusionCacheScenario(setting),
             new RedLockScenario(setting),
             new LockScenario(setting),
-            new HangfireScenario(setting, tag),
+            new HangfireScenario(setting),
             new OrleansScenario(setting),
         ];
 
@@ -78,20 +83,6 @@ public sealed class ProgramTests : RealProcessTests
         using var connection = await RawRedis.ConnectAsync(cluster[1].RedisPort, Cancel);
         var slots = connection.Ask("CLUSTER", "SLOTS");
         return cluster.Nodes.MinBy(node => slots.IndexOf($"\r\n:{node.RedisPort}\r\n$", StringComparison.Ordinal))!;
-    }
-
-    // Returns a hash tag whose commands this node runs.
-    private static async Task<string> TagOwnedByAsync(RealNode node)
-    {
-        using var client = node.Connect();
-        for (var number = 0; ; number++)
-        {
-            var tag = $"{{hangfire{number}}}";
-            if ((await client.PlacementAsync(tag, Cancel)).Owners[0] == node.Id)
-            {
-                return tag;
-            }
-        }
     }
 
     private static async Task KillAsync(RealNode victim, List<Run> runs)

@@ -8,12 +8,13 @@ public sealed class QueueProgramTests : RealProcessTests
     private const string Python = "/usr/bin/python3";
 
     [Fact]
-    public async Task Celery_RQ_BullMQ_and_a_pipeline_run_with_default_settings_while_the_hub_is_killed()
+    public async Task Celery_RQ_BullMQ_and_a_pipeline_run_with_default_settings_while_the_leader_is_killed()
     {
         var folder = await CopyProgramsAsync();
         (await Start("npm", "install", "--no-audit", "--no-fund", "--omit=optional").EndAsync(Cancel)).Expect(0);
         var cluster = await StartClusterAsync(new ClusterShape(5) { Durability = "os" });
-        var port = $"{cluster[3].RedisPort}";
+        var leader = await cluster.LeaderAsync(Cancel);
+        var port = $"{cluster.OtherThan(leader).RedisPort}";
         RunningProcess[] programs =
         [
             Start(Python, "jobs.py", "celery", port),
@@ -22,9 +23,9 @@ public sealed class QueueProgramTests : RealProcessTests
             Start("node", "bullmq.js", port),
         ];
         await UntilProgressAsync(programs);
-        await cluster[1].KillAsync();
+        await leader.KillAsync();
         await UntilProgressAsync(programs);
-        await cluster[1].StartAsync(Cancel);
+        await leader.StartAsync(Cancel);
         await UntilProgressAsync(programs);
         Array.ForEach(programs, static program => program.Terminate());
         foreach (var program in programs)

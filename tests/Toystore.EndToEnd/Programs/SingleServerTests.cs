@@ -14,20 +14,19 @@ public sealed class SingleServerTests : RealProcessTests
 
     private static readonly ClusterShape Five = new(5) { Durability = "os", IsStandalone = true };
 
-    [Fact]
-    public async Task Programs_for_dotnet_run_and_go_on_when_their_node_is_killed()
+    [Theory]
+    [InlineData("2.7.27")]
+    [InlineData("2.13.26", Traits = ["Category", "FullCheck"])]
+    public async Task Programs_for_dotnet_run_and_go_on_when_their_node_is_killed(string earlierVersion)
     {
-        string[] earlier = [await BuildAsync("2.7.27"), await BuildAsync("2.13.26")];
+        var earlier = await BuildAsync(earlierVersion);
         var cluster = await StartClusterAsync(Five);
         var all = string.Join(',', cluster.Nodes.Select(static node => node.RedisAddress));
         var sentinels = string.Join(',', cluster.Nodes.Select(static node => $"127.0.0.1:{node.SentinelPort}")) + ",serviceName=mymaster";
         foreach (var (index, configuration) in ((string[])[cluster[2].RedisAddress, all, sentinels]).Index())
         {
             await SingleServerProgram.RunAsync(configuration, $"newest{index}");
-            foreach (var (version, program) in earlier.Index())
-            {
-                (await Keep(RunningProcess.Start(Dotnet.Host, [program, configuration, $"{version}-{index}"])).EndAsync(Cancel)).Expect(0);
-            }
+            (await Keep(RunningProcess.Start(Dotnet.Host, [earlier, configuration, $"earlier{index}"])).EndAsync(Cancel)).Expect(0);
         }
 
         await CheckHealthAsync(cluster[3].RedisAddress);

@@ -3,6 +3,7 @@ using Toystore.Client;
 using Toystore.EndToEnd.Dev;
 using Toystore.EndToEnd.Processes;
 using Toystore.EndToEnd.Redis;
+using Toystore.EndToEnd.Workloads;
 
 namespace Toystore.EndToEnd.Quorum;
 
@@ -22,7 +23,7 @@ public sealed class PartitionTests : LocalClusterTests
     [Theory]
     [InlineData(false)]
     [InlineData(true, Traits = ["Category", "FullCheck"])]
-    public async Task Every_cart_takes_an_item_on_both_sides_and_a_single_owner_answers_only_with_stale_reads(bool hasStaleReads)
+    public async Task Every_cart_takes_an_item_on_both_sides_and_the_smaller_side_has_only_stale_reads_of_other_keys(bool hasStaleReads)
     {
         var dev = await StartAsync(hasStaleReads ? [new("TOYSTORE_STALE_READS", "on")] : []);
         using var left = Connect("n1");
@@ -36,10 +37,8 @@ public sealed class PartitionTests : LocalClusterTests
             await Task.WhenAll(AddAsync(left, number, "eggs"), AddAsync(right, number, "milk"));
         }
 
-        foreach (var side in Sides)
-        {
-            await ReadAllAsync(side, hasStaleReads);
-        }
+        await ReadAllAsync(Sides[0], hasLog: false, hasStaleReads);
+        await ReadAllAsync(Sides[1], hasLog: true, hasStaleReads);
 
         (await ToystoreAsync("dev", "heal", "--data", Data)).Expect(0);
         await UntilAcrossTheCutAsync("alive");
@@ -87,10 +86,12 @@ public sealed class PartitionTests : LocalClusterTests
             );
         }
 
-        (await ToystoreAsync("hints", "wait", "--node", Members()[0].Http)).Expect(0); // for the third owners
+        // A listing has all keys written behind. Then the third owners get them too.
+        Assert.IsType<ListOutcome.Page>(await store.ListAsync(cancellationToken: Cancel));
+        await Copies.UntilEqualAsync(store);
     }
 
-    private async Task ReadAllAsync(string[] side, bool hasStaleReads)
+    private async Task ReadAllAsync(string[] side, bool hasLog, bool hasStaleReads)
     {
         using var store = Connect(side[0]);
         using var redis = await RawRedis.ConnectAsync(7100 + Offset + int.Parse(side[0][1..]), Cancel);
@@ -101,24 +102,24 @@ public sealed class PartitionTests : LocalClusterTests
             var (text, hash) = KeysOf(number);
             var owners = (await store.PlacementAsync(text, Cancel)).Owners.Intersect(side).Count();
             var value = await store.GetAsync(text, LongRead, Cancel);
-            if (owners < (hasStaleReads ? 1 : 2))
+            if (!hasLog && (owners == 0 || !hasStaleReads))
             {
                 Assert.IsType<ReadOutcome.Unavailable>(value);
                 continue;
             }
 
-            Assert.Equal(owners == 1, Assert.IsType<ReadOutcome.Found>(value).MayBeStale);
+            Assert.Equal(!hasLog, Assert.IsType<ReadOutcome.Found>(value).MayBeStale);
             await Polling.UntilAsync(
                 $"{side[0]} shows {text} and {hash} within the usual timeout",
                 async () =>
                     await store.GetElementsAsync(hash, null, Cancel) is ElementReadOutcome.Page page
-                    && page.MayBeStale == (owners == 1)
+                    && page.MayBeStale == !hasLog
                     && redis.Ask("GET", text) == "$5\r\nvalue\r\n"
                     && redis.Ask("HGET", hash, "f") == "$1\r\n1\r\n"
                     && redis.Ask("TYPE", hash) == "+hash\r\n",
                 Cancel
             );
-            if (owners == 1 && stale++ == 0)
+            if (!hasLog && owners == 1 && stale++ == 0)
             {
                 using var answer = await http.GetAsync(
                     new Uri($"/v1/keys/{Uri.EscapeDataString(text)}?timeout=60000", UriKind.Relative),
@@ -136,7 +137,7 @@ public sealed class PartitionTests : LocalClusterTests
             }
         }
 
-        Assert.Equal(hasStaleReads, stale > 0);
+        Assert.Equal(hasStaleReads && !hasLog, stale > 0);
     }
 
     private static (string Text, string Hash) KeysOf(int number) => ($"{{{number}}}string", $"{{{number}}}hash");

@@ -20,23 +20,19 @@ public sealed class InterruptedReleaseTests : KilledClusterTests
         .. Enumerable.Repeat((StepKind.Transfers, false), 3),
     ];
 
-    /// <summary>The releases, the level at which each founds a cluster, and whether this build gives it a log.</summary>
-    public static TheoryData<string, int, bool> Releases =>
-        new()
-        {
-            { "5999143", 1, false },
-            { "056d2e3", 5, false },
-            { "f0b1760", 6, false },
-            { "cecd115", 7, false },
-            { "0.9.0", 7, false },
-            { "5999143", 1, true },
-            { "f0b1760", 6, true },
-            { "0.9.0", 7, true },
-        };
+    /// <summary>The releases, and the level at which each founds a cluster.</summary>
+    public static TheoryData<string, int> Releases =>
+        [
+            new("5999143", 1),
+            new TheoryDataRow<string, int>("056d2e3", 5).WithTrait("Category", "FullCheck"),
+            new("f0b1760", 6),
+            new TheoryDataRow<string, int>("cecd115", 7).WithTrait("Category", "FullCheck"),
+            new("0.9.0", 7),
+        ];
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public async Task Transactions_are_whole_hints_arrive_and_the_move_ends(string release, int level, bool usesLog)
+    public async Task Transactions_are_whole_hints_arrive_and_the_move_ends(string release, int level)
     {
         var archive = new ReleasedArchive(release, "move.tar.br");
         if (archive.AwaitsRecording)
@@ -47,7 +43,7 @@ public sealed class InterruptedReleaseTests : KilledClusterTests
         var cluster = await UnpackAsync(archive, level);
         var acknowledged = Acknowledgements.Read(cluster);
         RealNode[] staying = [cluster[1], cluster[2], cluster[4]];
-        await StartThisBuildAsync(cluster, staying, usesLog);
+        await StartThisBuildAsync(cluster, staying);
         using var client = cluster[1].Connect();
         await Polling.UntilAsync(
             "n3 has left, and nothing moves",
@@ -61,8 +57,8 @@ public sealed class InterruptedReleaseTests : KilledClusterTests
         // This build has run no write so far, so a vote that it recovers is one of the release.
         if (level >= ClusterLevel.OfBallots)
         {
-            var recovery = usesLog ? "with [1-9][0-9]* records of interrupted operations" : "Recovering an interrupted atomic operation";
-            Assert.Matches(recovery, string.Concat(cluster.Nodes.Select(static node => node.Process.Text)));
+            var printed = string.Concat(cluster.Nodes.Select(static node => node.Process.Text));
+            Assert.Matches("with [1-9][0-9]* records of interrupted operations", printed);
         }
 
         await acknowledged.DeleteStepsAsync(cluster[4]);
@@ -71,7 +67,7 @@ public sealed class InterruptedReleaseTests : KilledClusterTests
     [Theory]
     [MemberData(nameof(Releases))]
     [FullCheck]
-    public async Task The_refill_of_a_wiped_node_ends(string release, int level, bool usesLog)
+    public async Task The_refill_of_a_wiped_node_ends(string release, int level)
     {
         var archive = new ReleasedArchive(release, "refill.tar.br");
         if (archive.AwaitsRecording)
@@ -81,7 +77,7 @@ public sealed class InterruptedReleaseTests : KilledClusterTests
 
         var cluster = await UnpackAsync(archive, level);
         var acknowledged = Acknowledgements.Read(cluster);
-        await StartThisBuildAsync(cluster, cluster.Nodes, usesLog);
+        await StartThisBuildAsync(cluster, cluster.Nodes);
         await RealCluster.UntilStatusAsync(
             cluster[1],
             "all nodes have all their slots",

@@ -33,7 +33,7 @@ public abstract class KilledClusterTests : RealProcessTests
     }
 
     /// <summary>Starts all nodes, and waits until those that stay members serve at the newest level.</summary>
-    internal static async Task StartThisBuildAsync(RealCluster cluster, IEnumerable<RealNode> staying, bool usesLog)
+    internal static async Task StartThisBuildAsync(RealCluster cluster, IEnumerable<RealNode> staying)
     {
         await Polling.UntilAsync(
             "no other process has the cluster's ports",
@@ -42,7 +42,6 @@ public abstract class KilledClusterTests : RealProcessTests
         );
         foreach (var node in cluster.Nodes)
         {
-            node.UsesLog = usesLog;
             node.Start();
         }
 

@@ -7,6 +7,7 @@ using Toystore.EndToEnd.Processes;
 using Toystore.EndToEnd.Workloads;
 using Toystore.Node.Copies;
 using Toystore.Node.Logs;
+using Toystore.Node.Running;
 using Toystore.Storage;
 
 namespace Toystore.EndToEnd.Upgrades;

@@ -15,20 +15,15 @@ public sealed class OpenVoteTests : KilledClusterTests
     private const int AttemptsMax = 100;
 
     [Theory]
-    [InlineData("0.9.0", 7, "all", 3, false, OneVote, OneVoteAcross)]
-    [InlineData("0.9.0", 7, "all", 3, true, OneVote, OneVoteAcross)]
-    [InlineData("0.9.0", 7, "slot", 3, false, TwoVotes, TwoVotesAcross)]
-    [InlineData("0.9.0", 7, "slot", 3, true, TwoVotes, TwoVotesAcross)]
-    [InlineData("0.9.0", 7, "all", 5, false, OneCopy, HalfStored)]
-    [InlineData("0.9.0", 7, "all", 5, true, OneCopy, HalfStored)]
-    [InlineData("0.9.0", 7, "slot", 5, false, TwoVotes, HalfVoted)]
-    [InlineData("0.9.0", 7, "slot", 5, true, TwoVotes, HalfVoted)]
+    [InlineData("0.9.0", 7, "all", 3, OneVote, OneVoteAcross)]
+    [InlineData("0.9.0", 7, "slot", 3, TwoVotes, TwoVotesAcross)]
+    [InlineData("0.9.0", 7, "all", 5, OneCopy, HalfStored)]
+    [InlineData("0.9.0", 7, "slot", 5, TwoVotes, HalfVoted)]
     public async Task Acknowledged_transactions_are_there_and_none_is_half_applied(
         string release,
         int level,
         string order,
         int nodes,
-        bool usesLog,
         params Interruption[] interruptions
     )
     {
@@ -47,7 +42,7 @@ public sealed class OpenVoteTests : KilledClusterTests
             node.Variables = [$"TOYSTORE_CLUSTER_KEYS={Convert.ToBase64String(new byte[32])}"];
         }
 
-        await StartThisBuildAsync(cluster, cluster.Nodes, usesLog);
+        await StartThisBuildAsync(cluster, cluster.Nodes);
         var settled = await acknowledged.ReadStepsAtomicallyAsync(cluster.Nodes[^1]);
         foreach (var node in cluster.Nodes)
         {
@@ -57,11 +52,8 @@ public sealed class OpenVoteTests : KilledClusterTests
         }
 
         await acknowledged.DeleteStepsAsync(cluster[1]);
-        if (usesLog)
-        {
-            await cluster.KillAllAsync();
-            Assert.Equal(0, await OpenTransaction.CountVotesAsync(cluster));
-        }
+        await cluster.KillAllAsync();
+        Assert.Equal(0, await OpenTransaction.CountVotesAsync(cluster));
     }
 
     private static async Task<List<Interruption>> InterruptionsAsync(RealCluster cluster, Acknowledgements acknowledged)

@@ -110,7 +110,7 @@ public sealed class ReleasedDataTests : RealProcessTests
     }
 
     [Theory]
-    [InlineData("5999143", 1, "f4c129578b54677b5b9a80d78380fa0ac2e3bc4c97bcbaca791e45749ef26a2b")]
+    [InlineData("5999143", 1, "f4c129578b54677b5b9a80d78380fa0ac2e3bc4c97bcbaca791e45749ef26a2b", Traits = ["Category", "FullCheck"])]
     [InlineData("f0b1760", 6, "36ba69a2252d7a869d4b038dbd22d139c3e503089e1fee2bfacecba677091b26")]
     public async Task Data_waits_for_a_missing_member_until_one_command_opens_it_without(string release, int level, string bigSha256)
     {

@@ -74,7 +74,7 @@ internal sealed class BankLoad(string? token, CancellationToken cancellationToke
 
         using var client = await ConnectAsync(address);
         await Polling.UntilAsync(
-            "all slots have a leader",
+            "the log has a leader",
             () => client.Ask(["EVAL", Audit, $"{Accounts}", .. Keys]) is [':', ..],
             cancellationToken
         );

@@ -1,4 +1,5 @@
 using System.Text;
+using Toystore.Client;
 using Toystore.Core.Placement;
 using Toystore.EndToEnd.Processes;
 
@@ -57,6 +58,12 @@ internal static class Copies
     public static async Task UntilEqualAsync(RealNode node)
     {
         using var client = node.Connect();
+        await UntilEqualAsync(client);
+    }
+
+    /// <inheritdoc cref="UntilEqualAsync(RealNode)"/>
+    public static async Task UntilEqualAsync(ToystoreHttpClient client)
+    {
         RepairReport? last = null;
         try
         {
@@ -85,7 +92,7 @@ internal static class Copies
     {
         using var client = node.Connect();
         await Parallel.ForEachAsync(
-            history.KeysSince(0),
+            history.Keys(),
             new ParallelOptions { MaxDegreeOfParallelism = Together, CancellationToken = Cancel },
             async (key, cancellationToken) =>
             {

@@ -17,9 +17,12 @@ internal sealed class StepLoad
     private readonly ConcurrentQueue<StepSequence> _sequences = [];
     private readonly TaskCompletionSource _goOn = new();
     private readonly Task[] _clients;
+    private readonly string _name;
 
     /// <summary>Starts a client for each kind. It keeps its keys in one slot, or spreads them over several.</summary>
-    public StepLoad(IReadOnlyList<RealNode> nodes, IEnumerable<(StepKind Kind, bool IsOneSlot)> clients) =>
+    public StepLoad(IReadOnlyList<RealNode> nodes, IEnumerable<(StepKind Kind, bool IsOneSlot)> clients, string name = "steps")
+    {
+        _name = name;
         _clients = [
             .. clients.Select(
                 (client, number) =>
@@ -31,6 +34,7 @@ internal sealed class StepLoad
                     )
             ),
         ];
+    }
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -40,6 +44,13 @@ internal sealed class StepLoad
         await UntilAllHaveAsync(FirstSteps);
         _goOn.SetResult();
         await UntilAllHaveAsync(StepsMin);
+    }
+
+    /// <summary>Waits until the clients have the answers to so many more steps.</summary>
+    public Task UntilMoreAsync(int steps)
+    {
+        var until = _sequences.Sum(static sequence => sequence.Acknowledged) + steps;
+        return Polling.UntilAsync("the steps go on", () => _sequences.Sum(static sequence => sequence.Acknowledged) >= until, Cancel);
     }
 
     /// <summary>Waits until all clients have lost their nodes, and returns what they did.</summary>
@@ -75,7 +86,7 @@ internal sealed class StepLoad
             using var redis = RawRedis.ConnectAsync(node.RedisPort, Cancel).GetAwaiter().GetResult();
             for (var attempt = 0; ; attempt++)
             {
-                var name = $"steps{client}.{attempt}";
+                var name = $"{_name}{client}.{attempt}";
                 var sequence = new StepSequence(kind, isOneSlot ? $"{{{name}}}" : name);
                 _sequences.Enqueue(sequence);
                 while (TryStep(redis, sequence))

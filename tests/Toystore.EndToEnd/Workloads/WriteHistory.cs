@@ -8,28 +8,21 @@ namespace Toystore.EndToEnd.Workloads;
 /// </summary>
 internal sealed class WriteHistory
 {
-    private readonly Lock _lock = new(); // guards the three below
+    private readonly Lock _lock = new(); // guards the two below
     private readonly Dictionary<string, Dictionary<string, Attempt>> _attempts = new(StringComparer.Ordinal);
-    private readonly List<string> _touched = [];
     private int _acknowledged;
 
     /// <summary>How many writes were acknowledged.</summary>
     public int Acknowledged => Volatile.Read(ref _acknowledged);
 
-    /// <summary>How many keys had been touched when the last round ended.</summary>
-    public int KeysBefore { get; private set; }
-
-    /// <summary>The keys touched since so many were.</summary>
-    public IReadOnlyList<string> KeysSince(int count)
+    /// <summary>Returns the keys that were written or deleted.</summary>
+    public IReadOnlyList<string> Keys()
     {
         lock (_lock)
         {
-            return [.. _touched.Skip(count).Distinct()];
+            return [.. _attempts.Keys];
         }
     }
-
-    /// <summary>From now on another round.</summary>
-    public void EndRound() => KeysBefore = _touched.Count;
 
     /// <summary>Says that a write is about to be sent.</summary>
     public void Begin(string key, string value, IEnumerable<string> seen) => Begin(key, value, new Attempt([.. seen], isDelete: false));
@@ -124,7 +117,6 @@ internal sealed class WriteHistory
             }
 
             attempts.Add(value, attempt);
-            _touched.Add(key);
         }
     }
 

@@ -7,7 +7,6 @@ namespace Toystore.Tests.Storage;
 /// </summary>
 internal sealed partial class PowerCutDisk : IDisposable
 {
-    private const int Mebibytes = 64;
     private const int CloseOnExec = 0x80000; // O_CLOEXEC
     private const uint Shutdown = 0x8004587D; // EXT4_IOC_SHUTDOWN
     private const uint WithoutItsLog = 2; // EXT4_GOING_FLAGS_NOLOGFLUSH
@@ -15,14 +14,14 @@ internal sealed partial class PowerCutDisk : IDisposable
     private readonly TemporaryDirectory _temporary;
     private int _mounts;
 
-    public PowerCutDisk()
+    public PowerCutDisk(long mebibytes = 64)
     {
         Machine.RequireRoot();
         Machine.RequireProgram("mkfs.ext4");
         _temporary = new();
         using (var image = File.Create(Image))
         {
-            image.SetLength(Mebibytes << 20);
+            image.SetLength(mebibytes << 20);
         }
 
         Directory.CreateDirectory(Root);

@@ -3,9 +3,9 @@ using Toystore.EndToEnd.Processes;
 using Toystore.EndToEnd.Workloads;
 using Toystore.Simulation.Linearizability;
 
-namespace Toystore.EndToEnd.Rounds;
+namespace Toystore.EndToEnd.Atomic;
 
-/// <summary>Histories of all kinds of command on the same keys, while real nodes fail one at a time. The hub, n1, fails most.</summary>
+/// <summary>Histories of all kinds of command on the same keys, while real nodes fail one at a time. The leader fails most.</summary>
 [ManyProcessors]
 public sealed class OneOrderTests : RealProcessTests
 {
@@ -32,22 +32,25 @@ public sealed class OneOrderTests : RealProcessTests
         using var load = new OrderLoad(cluster, "mixed", Mix);
         await load.UntilProgressAsync("in a healthy cluster");
 
-        var hub = cluster[1];
-        hub.Process.Pause();
-        await load.UntilProgressAsync("while n1 hangs", away: hub);
-        hub.Process.Continue();
-        await load.UntilProgressAsync("after n1 has woken up");
+        var hung = await cluster.LeaderAsync(Cancel);
+        hung.Process.Pause();
+        await load.UntilProgressAsync("while the leader hangs", away: hung);
+        hung.Process.Continue();
+        await load.UntilProgressAsync("after it has woken up");
 
-        await hub.KillAsync();
-        await load.UntilProgressAsync("while n1 is dead", away: hub);
-        await hub.StartAsync(Cancel);
-        await load.UntilProgressAsync("after n1 is back");
+        var killed = await cluster.LeaderAsync(Cancel);
+        await killed.KillAsync();
+        await load.UntilProgressAsync("while the leader is dead", away: killed);
+        await killed.StartAsync(Cancel);
+        await load.UntilProgressAsync("after it is back");
 
-        SetUnreachable(hub, [cluster[2]]);
-        SetUnreachable(cluster[2], [hub]);
-        await load.UntilProgressAsync("without the link between n1 and n2");
-        SetUnreachable(hub, []);
-        SetUnreachable(cluster[2], []);
+        var leader = await cluster.LeaderAsync(Cancel);
+        var follower = cluster.OtherThan(leader);
+        SetUnreachable(leader, [follower]);
+        SetUnreachable(follower, [leader]);
+        await load.UntilProgressAsync("without the link between the leader and a follower");
+        SetUnreachable(leader, []);
+        SetUnreachable(follower, []);
 
         await RestartInTurnAsync(cluster);
         await load.UntilProgressAsync("after a rolling restart");

@@ -3,7 +3,7 @@ using Toystore.EndToEnd.Dev;
 using Toystore.EndToEnd.Processes;
 using Toystore.Locks;
 
-namespace Toystore.EndToEnd.Rounds;
+namespace Toystore.EndToEnd.Atomic;
 
 /// <summary>Toystore.Locks on five nodes that are cut apart.</summary>
 [ManyProcessors]

@@ -1,19 +1,18 @@
+using Toystore.Client;
 using Toystore.EndToEnd.Dev;
 using Toystore.EndToEnd.Processes;
 using Toystore.EndToEnd.Workloads;
 
-namespace Toystore.EndToEnd.Rounds;
+namespace Toystore.EndToEnd.Atomic;
 
-/// <summary>Atomic operations in and across slots, while real nodes fail. The hub or the log's first leader, n1, fails most.</summary>
+/// <summary>Atomic operations in and across slots, while real nodes fail. The log's leader fails most.</summary>
 [ManyProcessors]
 public sealed class AtomicTests : LocalClusterTests
 {
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Increments_and_transfers_stay_atomic_when_nodes_die_hang_lose_their_disk_join_and_leave(bool hasLog)
+    [Fact]
+    public async Task Increments_and_transfers_stay_atomic_when_nodes_die_hang_lose_their_disk_join_and_leave()
     {
-        var cluster = await StartClusterAsync(new ClusterShape(4) { HasLog = hasLog });
+        var cluster = await StartClusterAsync(new ClusterShape(4));
         using var bank = new BankLoad(token: null, Cancel);
         foreach (var node in cluster.Nodes.Concat(cluster.Nodes))
         {
@@ -21,30 +20,36 @@ public sealed class AtomicTests : LocalClusterTests
         }
 
         await bank.UntilProgressAsync();
-        await cluster[1].KillAsync();
+        var killed = await cluster.LeaderAsync(Cancel);
+        await killed.KillAsync();
         await bank.UntilProgressAsync();
-        await cluster[1].StartAsync(Cancel);
-        await bank.UntilProgressAsync();
-
-        cluster[1].Process.Pause();
-        await bank.UntilProgressAsync();
-        cluster[1].Process.Continue();
+        await killed.StartAsync(Cancel);
         await bank.UntilProgressAsync();
 
-        await cluster[2].KillAsync();
-        Directory.Delete(cluster[2].DataDirectory, recursive: true);
-        await cluster[2].StartAsync(Cancel);
+        var hung = await cluster.LeaderAsync(Cancel);
+        hung.Process.Pause();
+        await bank.UntilProgressAsync();
+        hung.Process.Continue();
+        await bank.UntilProgressAsync();
+
+        var wiped = await cluster.LeaderAsync(Cancel);
+        await wiped.KillAsync();
+        Directory.Delete(wiped.DataDirectory, recursive: true);
+        await wiped.StartAsync(Cancel);
         await bank.UntilProgressAsync();
 
         var joining = cluster.NewNode(cluster[3], isNamed: true);
         await joining.StartAsync(Cancel);
         bank.AddClient(joining.RedisAddress);
         await UntilSettledAsync(cluster[3], members: 5);
-        (await cluster[3].RunAsync("cluster", "leave", "n1", "--watch")).Expect(0);
-        await UntilSettledAsync(cluster[3], members: 4);
-        await cluster[1].StopAsync(Cancel);
+
+        var leaving = await cluster.LeaderAsync(Cancel);
+        var staying = cluster.OtherThan(leaving);
+        (await staying.RunAsync("cluster", "leave", leaving.Id, "--watch")).Expect(0);
+        await UntilSettledAsync(staying, members: 4);
+        await leaving.StopAsync(Cancel);
         await bank.UntilProgressAsync();
-        await bank.CheckAsync(cluster[3].RedisAddress);
+        await bank.CheckAsync(staying.RedisAddress);
     }
 
     [Fact]
@@ -58,10 +63,13 @@ public sealed class AtomicTests : LocalClusterTests
             bank.AddClient(RedisAddressOf(1 + (client % 5)));
         }
 
-        // One node at a time, so that every slot has a majority on the larger side.
-        foreach (var side in (string[])["n1", "n2", "n1"])
+        // The leader is cut off alone, and then its successor with another node.
+        using var operators = new ToystoreHttpClient(ToystoreHttpOptions.Parse(Members()[0].Http));
+        foreach (var nodes in (int[])[1, 2])
         {
             await bank.UntilProgressAsync();
+            var leader = await RealCluster.LeaderIdAsync(operators, Cancel);
+            var side = string.Join(',', Members().Select(static member => member.Id).OrderBy(id => id != leader).Take(nodes));
             (await ToystoreAsync("dev", "cut", side, "--data", Data)).Expect(0);
             await bank.UntilProgressAsync();
             (await ToystoreAsync("dev", "heal", "--data", Data)).Expect(0);
@@ -75,7 +83,7 @@ public sealed class AtomicTests : LocalClusterTests
 
     [Fact]
     [FullCheck]
-    public async Task Increments_and_transfers_stay_atomic_when_the_hub_is_cut_off_one_way()
+    public async Task Increments_and_transfers_stay_atomic_when_the_first_leader_is_cut_off_one_way()
     {
         const string token = "known-to-all-three-nodes";
         var network = KeepLongest(await PrivateNetwork.CreateAsync(Cancel));
