@@ -56,7 +56,7 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// </summary>
     public Func<Words, long>? PadsTo { get; init; }
 
-    /// <summary>True if a request with keys in several slots is one atomic operation, in a cluster that has ballots.</summary>
+    /// <summary>True if a request with keys in several slots takes the log even if its client has quorums of its own.</summary>
     public bool IsAtomicAcrossSlots { get; init; }
 
     /// <summary>
@@ -64,7 +64,7 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// </summary>
     public bool TreatsKeysApart { get; init; }
 
-    /// <summary>True if the command runs a script. In a cluster without ballots, all its keys have to be in one slot.</summary>
+    /// <summary>True if the command runs a script.</summary>
     public bool IsScript { get; init; }
 
     /// <summary>The action for a request that may write keys of several slots, step by step; null if only one key is written.</summary>

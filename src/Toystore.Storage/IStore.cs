@@ -60,11 +60,6 @@ public interface IStore : IAsyncDisposable
     internal int PartOf(Slot slot) => 0;
 
     /// <summary>
-    /// True if a batch for several slots is written whole or not at all, even in a crash, and after the batches of all earlier calls.
-    /// </summary>
-    internal bool IsAtomicAcrossSlots => false;
-
-    /// <summary>
     /// Allows the store to contain the formats of a cluster level, for good. Afterwards a program that does not know the level refuses to
     /// open the directory, and says so. Returns false if the disk refused.
     /// </summary>

@@ -113,9 +113,6 @@ internal sealed class MemoryStore : IStore
     }
 
     /// <inheritdoc/>
-    public bool IsAtomicAcrossSlots => true;
-
-    /// <inheritdoc/>
     public ValueTask<StoreWrite> WriteAsync(StoreBatch batch, Durability durability, CancellationToken cancellationToken)
     {
         if (cancellationToken.IsCancellationRequested)

@@ -210,9 +210,6 @@ internal sealed class RocksDbStore : IStore
     public int PartOf(Slot slot) => slot.Index % _shards.Length;
 
     /// <inheritdoc/>
-    public bool IsAtomicAcrossSlots => _shards.Length == 1;
-
-    /// <inheritdoc/>
     public ValueTask<StoreRead> GetAsync(StoreKey key, CancellationToken cancellationToken)
     {
         key.RequireValid();

@@ -21,7 +21,7 @@ internal readonly record struct ClusterSettings(CommandOrder Order, WithoutMajor
     /// </summary>
     internal int RedisMode { get; init; }
 
-    /// <summary>The voters of the cluster's log; null if it orders its operations with ballots.</summary>
+    /// <summary>The voters of the cluster's log; null below level 8.</summary>
     internal Electorate? Electorate { get; init; }
 
     /// <summary>True if each setting has one of its defined values.</summary>

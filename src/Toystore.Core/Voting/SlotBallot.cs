@@ -1,8 +1,7 @@
 namespace Toystore.Core.Voting;
 
 /// <summary>
-/// The right to run the atomic operations of one slot, until a higher ballot is promised (docs/protocols/atomic.md, rule 1). The default is
-/// lower than any other.
+/// The right by which a node of 0.9.0 ran the atomic operations of one slot. The default is lower than any other.
 /// </summary>
 /// <param name="Since">The number of the topology in which the slot last changed. A ballot is void under any other.</param>
 /// <param name="Number">A number above all that its node has heard of, in any slot.</param>

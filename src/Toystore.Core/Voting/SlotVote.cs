@@ -11,17 +11,11 @@ namespace Toystore.Core.Voting;
 /// <param name="Open">The proposal; null once the vote was dropped, because a quorum has stored its records.</param>
 internal readonly record struct SlotVote(SlotBallot Ballot, ulong Number, ProposalHead? Open)
 {
-    /// <summary>The <see cref="Lowest"/> of records without a new dot.</summary>
-    public static readonly HybridTime NoDot = new(ulong.MaxValue);
-
     /// <summary>The records that an open vote stores in its slot.</summary>
     public Entries<VotedRecord> Records { get; init; }
 
     /// <summary>The lowest reading of a new dot in them. Marks and floors go by it.</summary>
     public HybridTime Lowest { get; init; }
-
-    /// <summary>Returns the same vote without its proposal and its records.</summary>
-    public SlotVote WithoutProposal() => new(Ballot, Number, null);
 
     /// <summary>The length of the keys and containers, in bytes.</summary>
     public long Bytes => Records.Sum(static record => (long)record.Key.Length + record.Container.Length);
@@ -34,11 +28,7 @@ internal readonly record struct SlotVote(SlotBallot Ballot, ulong Number, Propos
 /// <summary>The part of a proposal that the votes of all its slots share.</summary>
 /// <param name="Name">A random number, which stays the same when the proposal is recovered; 0 for an empty proposal.</param>
 /// <param name="Slots">All slots of the proposal with their ballots; empty if it has only one.</param>
-internal sealed record ProposalHead(ulong Name, Entries<ProposedSlot> Slots)
-{
-    /// <summary>The name of the proposal that a new leader has chosen, so that no earlier vote can be recovered any more.</summary>
-    public const ulong NameOfEmpty = 0;
-}
+internal sealed record ProposalHead(ulong Name, Entries<ProposedSlot> Slots);
 
 /// <summary>A record of a proposal. Its container stays encoded, since most owners only copy it.</summary>
 internal readonly record struct VotedRecord(Key Key, ReadOnlyMemory<byte> Container) : IEntry<VotedRecord>

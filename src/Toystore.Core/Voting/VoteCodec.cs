@@ -10,8 +10,6 @@ namespace Toystore.Core.Voting;
 /// </summary>
 internal struct VoteCodec
 {
-    private const int SlotBytesMax = 2 + VoteParts.BallotBytesMax;
-
     // Equal lists may be different buffers, if separate elections have found the votes of one proposal.
     private static readonly EqualityComparer<Entries<ProposedSlot>> ByContent = EqualityComparer<Entries<ProposedSlot>>.Create(
         static (one, other) => one.Bytes.Span.SequenceEqual(other.Bytes.Span),
@@ -23,13 +21,6 @@ internal struct VoteCodec
     private Dictionary<Entries<ProposedSlot>, int>? _byContent;
     private List<Entries<ProposedSlot>>? _read;
     private ProposalHead? _lastRead;
-
-    /// <summary>Returns an upper bound for the length of a vote and its slot, in bytes, with only its share of the list of slots.</summary>
-    public static long ShareBound(in SlotVote vote) =>
-        80L + vote.Records.Bytes.Length + (vote.Open is { Slots.IsEmpty: false } ? SlotBytesMax : 0);
-
-    /// <summary>Returns an upper bound for the length of the next vote's list of slots, in bytes; 0 unless that list is new.</summary>
-    public long ListBound(in SlotVote vote) => vote.Open is { } open && TryAdd(open.Slots, out _) ? open.Slots.Bytes.Length : 0;
 
     /// <summary>Writes the next vote.</summary>
     public void Write(ByteWriter to, in SlotVote vote)

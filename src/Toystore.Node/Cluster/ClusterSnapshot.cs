@@ -19,7 +19,6 @@ internal sealed class ClusterSnapshot
     private readonly ClusterSnapshot? _local; // these three are set only in the voters' view, and only if they differ from it
     private readonly ClusterSnapshot? _fallback;
     private readonly ClusterSnapshot? _whole;
-    private readonly Lazy<bool> _hasOneOwnerSet;
 
     /// <summary>Creates the voters' view, from which the others can be reached.</summary>
     public ClusterSnapshot(NodeId self, Topology topology, Ring ring)
@@ -49,7 +48,6 @@ internal sealed class ClusterSnapshot
         IsWitness = topology.Regions.Find(Region) is { IsWitness: true };
         StandsIn = topology.Member(self) is not { Phase: MemberPhase.Leaving } || ring.Whole.SlotsOf(self).Length > 0;
         _owned = ring.OwnedWords(self).ToArray();
-        _hasOneOwnerSet = voters?._hasOneOwnerSet ?? new(() => OwnerSets.Of(topology.Groups[0].Owners).Count == 1);
     }
 
     /// <summary>This node.</summary>
@@ -70,7 +68,7 @@ internal sealed class ClusterSnapshot
     /// <summary>True if this node's region is a witness, which serves no clients.</summary>
     public bool IsWitness { get; }
 
-    /// <summary>The view for global keys, ballots and rounds.</summary>
+    /// <summary>The view for global keys.</summary>
     public ClusterSnapshot Voters { get; }
 
     /// <summary>The view for local keys: the owners in this node's region, or all without regions.</summary>
@@ -97,9 +95,6 @@ internal sealed class ClusterSnapshot
     /// report that it has nothing left untrue, and acknowledged writes would go with the node.
     /// </summary>
     public bool StandsIn { get; }
-
-    /// <summary>True if all slots have the same voters, so that each of these stores every write, whichever node leads.</summary>
-    public bool HasOneOwnerSet => _hasOneOwnerSet.Value;
 
     /// <summary>The identity of the cluster.</summary>
     public ClusterId ClusterId => Topology.ClusterId;
@@ -163,9 +158,6 @@ internal sealed class ClusterSnapshot
 
     /// <summary>True if a node is in this node's region, or the cluster has no regions.</summary>
     public bool IsNear(NodeId node) => Region is null || Topology.RegionOf(node) == Region;
-
-    /// <summary>True if a member is a voter of some slot, or the cluster has no regions.</summary>
-    public bool MayVote(Member member) => Region is null || !Voters.Ring.SlotsOf(member.Id).IsEmpty;
 
     /// <summary>
     /// Returns the epoch that every request about a slot carries: that of the topology in which the slot last changed

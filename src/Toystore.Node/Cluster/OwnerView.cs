@@ -6,7 +6,7 @@ internal enum OwnerView : byte
     /// <summary>The voters, for global keys. Without regions, all owners vote, and this is the only view.</summary>
     Voters,
 
-    /// <summary>The owners in this node's region, for local keys. They use no ballots or holds.</summary>
+    /// <summary>The owners in this node's region, for local keys. They do not go through the log.</summary>
     Local,
 
     /// <summary>The owners in this node's region, for global keys without a quorum of voters. Their quorum is never strict.</summary>

@@ -43,7 +43,7 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
     /// <summary>The sum of the stamps of all element records; null if the writer may not have known them all.</summary>
     public ulong? Digest { get; init; }
 
-    /// <summary>True if no majority has voted on the write, so that most owners may lack its elements (collections.md, rule 8).</summary>
+    /// <summary>True if the write was made outside the log, so that most owners may lack its elements (collections.md, rule 8).</summary>
     public bool IsUnconfirmed { get; init; }
 
     /// <summary>True if a read or the tidier has written the head, and no client (collections.md, rule 10).</summary>
@@ -120,9 +120,6 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
             ExpirySetAt = expirySetAt,
         };
     }
-
-    /// <summary>True if a version is a head without <see cref="HasRecords"/>. Does not need its value.</summary>
-    public static bool IsWhollyPacked(Sibling version) => version is { Kind: ValueKind.Collection, ContentType: MediaTypes.OfPackedHead };
 
     /// <summary>Returns a new collection with the packed elements of this head's record.</summary>
     public Collection Unpack(Container record)

@@ -17,7 +17,7 @@ internal readonly record struct PackingLimits(int ElementsMax, int BytesMax)
 }
 
 /// <summary>
-/// Decides which of the elements that a round writes to one collection are <em>packed</em>: stored inside the record of the collection's
+/// Decides which of the elements that an effect writes to one collection are <em>packed</em>: stored inside the record of the collection's
 /// key, instead of in records of their own (docs/protocols/packed.md, rule 6).
 /// </summary>
 internal struct Packer
@@ -37,7 +37,7 @@ internal struct Packer
     /// <param name="read">The packed elements that the write builds on (<see cref="HiddenElements.Prune"/>).</param>
     /// <param name="head">The head before the write.</param>
     /// <param name="collection">The collection after the write.</param>
-    /// <param name="changed">The names that the round has changed; null if it has changed none, or has created the collection.</param>
+    /// <param name="changed">The names that the effect has changed; null if it has changed none, or has created the collection.</param>
     public Packer(
         PackingLimits limits,
         PackedElements read,
@@ -109,7 +109,7 @@ internal struct Packer
         return false;
     }
 
-    // Gives each new element a number above that of the element before it, so that HKEYS in this round and HVALS in the next agree.
+    // Gives each new element a number above that of the element before it, so that HKEYS now and HVALS after a reload agree.
     private readonly void AssignNumbers(Span<AddedElement> unnumbered)
     {
         var next = 0UL;

@@ -43,7 +43,7 @@ internal readonly record struct AppliedChange(Key Key, Dot Dot, ValueKind Kind, 
     /// <summary>The expiry of the hash field that the record holds now; <c>default</c> if there is none.</summary>
     public UnixTime FieldExpiresAt { get; init; }
 
-    /// <summary>True if the record was written in one batch with others, as the records of a round are.</summary>
+    /// <summary>True if the record was written in one batch with others, as those of a stream are.</summary>
     public bool IsOfSet { get; init; }
 
     /// <summary>The length of the record in bytes; 0 if it has only tombstones or is gone.</summary>
@@ -89,8 +89,8 @@ internal enum ChangeOrigin : byte
     /// <summary>A write that got its dot here.</summary>
     Minted,
 
-    /// <summary>A write of an element by a round of this node, whose collection in memory has it already.</summary>
-    Round,
+    /// <summary>A write of an element that this node has merged, so that its collection in memory has it already.</summary>
+    Merge,
 
     /// <summary>A container from another node, from a hint or from a repair.</summary>
     Arrived,

@@ -9,7 +9,7 @@ namespace Toystore.Node.Copies;
 /// </summary>
 /// <remarks>
 /// A log that has lost its end looks like the log of a node that stopped earlier, so no node can tell by itself that its disk is intact.
-/// Until it has merged the data and the votes of every member that is up, it is <em>unverified</em>, and its answers say so.
+/// Until it has merged the data of every member that is up, it is <em>unverified</em>, and its answers say so.
 /// </remarks>
 internal sealed class DiskCheck
 {

@@ -77,19 +77,6 @@ internal sealed class DotMint
     }
 
     /// <summary>
-    /// Mints a dot for a record that is voted on, under a second actor. Such a record is in no copy yet, and a plain write under the same
-    /// actor would claim to have seen it (docs/protocols/atomic.md, rule 11).
-    /// </summary>
-    public Dot MintForVote(in VersionView seen)
-    {
-        var dot = MintAbove(seen, Now);
-        return dot with { Actor = VotedActorOf(dot.Actor) };
-    }
-
-    /// <summary>Returns the actor under which a process mints the records that are voted on, given the actor of its other writes.</summary>
-    public static ActorId VotedActorOf(ActorId actor) => actor with { Generation = ~actor.Generation };
-
-    /// <summary>
     /// Advances the clock past the dots that others have seen. A dot too far ahead is ignored, and logged. <paramref name="now"/>: as for
     /// <see cref="MintAbove"/>; null to read the wall clock.
     /// </summary>

@@ -23,11 +23,7 @@ internal sealed class KeyTurns<THeld>
     private readonly Stack<Turn> _pool = new();
     private readonly List<WriteWatch> _watches = [];
     private int _count;
-    private long _asks;
     private Bar? _bar;
-
-    /// <summary>The number of times that a turn was asked for. It rises before any write of the key begins.</summary>
-    public long Asks => Volatile.Read(ref _asks);
 
     /// <summary>The number of keys that are being changed.</summary>
     public int Count => Volatile.Read(ref _count);
@@ -54,13 +50,6 @@ internal sealed class KeyTurns<THeld>
 
     /// <summary>The content of a write as its record. The bytes have to stay as they are until the write has ended.</summary>
     internal readonly record struct EncodedContent(ReadOnlyMemory<byte> Record, Func<ReadOnlyMemory<byte>, THeld> Decode);
-
-    /// <summary>
-    /// True if nobody has asked for the turn of a key since <see cref="Asks"/> had the given value. Keys share buckets, so the result is
-    /// occasionally false for an untouched key.
-    /// </summary>
-    public bool IsUntouchedSince(in StoreKey place, long asks) =>
-        Volatile.Read(ref _turns[place.GetHashCode() & (Buckets - 1)].LastAsk) <= asks;
 
     /// <summary>True if a key is being changed, or written to the disk.</summary>
     public bool IsInUse(in StoreKey place)
@@ -352,8 +341,6 @@ internal sealed class KeyTurns<THeld>
     private Turn TurnOf(in StoreKey place)
     {
         var hash = place.GetHashCode();
-        Volatile.Write(ref _turns[hash & (Buckets - 1)].LastAsk, _asks + 1);
-        Volatile.Write(ref _asks, _asks + 1);
         if (Find(place, hash) is not { } turn)
         {
             turn = _pool.TryPop(out var pooled) ? pooled : new Turn();
@@ -422,7 +409,6 @@ internal sealed class KeyTurns<THeld>
     private struct Chain
     {
         public Turn? First;
-        public long LastAsk; // the value of Asks after the last request for a key of this chain
     }
 
     // The block that BarAsync sets. Clear completes when no covered key is in use, and Lifted when changes may go on.

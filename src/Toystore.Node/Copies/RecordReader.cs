@@ -143,10 +143,6 @@ internal sealed class RecordReader(IStore store, SlotFloors floors, CurrentClust
         return held is { Unknowing: false } known ? known.Container : null;
     }
 
-    /// <summary>True if the record of a key is in memory, and its last write is the head of a collection.</summary>
-    public bool HasHead(Key key) =>
-        TryReadToReplace(StoreKey.Data(key), out var held) && held.Container.LastWrite?.Kind == ValueKind.Collection;
-
     /// <summary>Reads a key as <see cref="ReadAsync"/> does, but the values may come without their bytes.</summary>
     public ValueTask<HeldContainer> ReadWithoutValuesAsync(Key key, CancellationToken cancellationToken)
     {

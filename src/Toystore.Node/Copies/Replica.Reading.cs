@@ -31,9 +31,6 @@ internal sealed partial class Replica
     /// <inheritdoc cref="RecordReader.PeekKnown"/>
     public Container? PeekKnown(in StoreKey place) => _reader.PeekKnown(place);
 
-    /// <inheritdoc cref="RecordReader.HasHead"/>
-    public bool HasHead(Key key) => _reader.HasHead(key);
-
     /// <inheritdoc cref="RecordReader.ReadWithoutValuesAsync"/>
     public ValueTask<HeldContainer> ReadWithoutValuesAsync(Key key, CancellationToken cancellationToken) =>
         _reader.ReadWithoutValuesAsync(key, cancellationToken);

@@ -123,7 +123,7 @@ internal sealed partial class Replica(
 
     /// <summary>
     /// Applies writes of different keys as one batch. <paramref name="isKnown"/>: says, once an element can be read, whether its collection
-    /// in memory has it (<see cref="ChangeOrigin.Round"/>).
+    /// in memory has it (<see cref="ChangeOrigin.Merge"/>).
     /// </summary>
     public ValueTask<LocalWrites> ApplyTogetherAsync(
         StoreKey[] places,
@@ -163,7 +163,7 @@ internal sealed partial class Replica(
             Change = trace.Change with
             {
                 IsOfSet = true,
-                Origin = isKnown?.Invoke(trace.Change.Key) == true ? ChangeOrigin.Round : trace.Change.Origin,
+                Origin = isKnown?.Invoke(trace.Change.Key) == true ? ChangeOrigin.Merge : trace.Change.Origin,
             },
         };
 

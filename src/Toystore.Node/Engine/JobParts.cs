@@ -193,7 +193,7 @@ internal sealed class JobParts
                 _replaced.Note(change.Key, heads, change.Dot);
             }
         }
-        else if (change.Origin is not (ChangeOrigin.Round or ChangeOrigin.Swept))
+        else if (change.Origin is not (ChangeOrigin.Merge or ChangeOrigin.Swept))
         {
             // The tombstone of an element counts too: memory may have that element although this node's disk has refused it.
             Cache.NoteArrival(change.Key);

@@ -18,7 +18,7 @@ internal sealed class Footprint
     /// <summary>The keys that its reading commands have used.</summary>
     public HashSet<Key> Read { get; } = [];
 
-    /// <summary>The keys that it has changed, each with its write if nothing else has changed the key in that round.</summary>
+    /// <summary>The keys that it has changed, each with its write if nothing else has changed the key in that effect.</summary>
     public Dictionary<Key, SoleWrite?> Changed { get; } = [];
 
     /// <summary>True if any of these jobs has a footprint.</summary>
@@ -73,17 +73,6 @@ internal sealed class Footprint
         IsKnown = false;
         Read.Clear();
         Changed.Clear();
-    }
-
-    /// <summary>Fills an empty footprint from those of its job's parts.</summary>
-    public void Join(List<Footprint> parts)
-    {
-        IsKnown = parts.TrueForAll(static part => part.IsKnown);
-        Read.UnionWith(parts.SelectMany(static part => part.Read));
-        foreach (var (key, write) in parts.SelectMany(static part => part.Changed))
-        {
-            Changed[key] = Changed.ContainsKey(key) ? null : write;
-        }
     }
 
     private Reply ToReply()

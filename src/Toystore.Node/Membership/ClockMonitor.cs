@@ -183,7 +183,6 @@ internal sealed class ClockMonitor : IBackgroundJob
                 return;
             }
 
-            _clock.CorrectedMembers = [.. answers.Where(static answer => answer.Clock.IsCorrected).Select(static answer => answer.From)];
             var trust = _clock.Judge(now => Verdict(now, answers));
             _compared.UnionWith(answers.Select(static answer => answer.From));
             _firstVerdict.TrySetResult();

@@ -37,7 +37,6 @@ internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
     private bool _isSending;
     private bool _closed;
     private Exception? _failure;
-    private PeerWire? _loopWire; // the connection, if a SocketLoop serves it
 
     /// <summary>
     /// The protocol version spoken with the peer, set before the first frame after the handshake. Messages are encoded in this version.
@@ -154,7 +153,6 @@ internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
     /// <summary>Sends frames until the sender is closed. Throws if the connection fails.</summary>
     public Task RunAsync(PeerWire to)
     {
-        _loopWire = to.Loop is null ? null : to;
         return to.Loop is { } loop ? Detached.Start(() => SendAllAsync(to), loop) : SendAllAsync(to);
     }
 

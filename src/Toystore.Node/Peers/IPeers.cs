@@ -107,9 +107,6 @@ internal readonly record struct PeerHealth(PeerState State, TimeSpan Latency, in
     /// <summary>The version of the peer protocol spoken with the peer; 0 if there is no connection.</summary>
     public ushort Version { get; init; }
 
-    /// <summary>True if the link has a connection, so that a call is sent at once.</summary>
-    public bool IsConnected => Version != 0;
-
     /// <summary>True if neither the link nor membership hears from the peer. Such a peer is still asked, but not counted on.</summary>
     public bool IsSilent { get; init; }
 

@@ -47,9 +47,6 @@ internal sealed class ClusterClock : TimeProvider
     /// <summary>The number of times that a verdict has changed this node's time.</summary>
     public int Shifts => _shifts;
 
-    /// <summary>The other members whose clocks were wrong at the last comparison.</summary>
-    public IReadOnlyList<NodeId> CorrectedMembers { get; set; } = [];
-
     public override long TimestampFrequency => _system.TimestampFrequency;
 
     public override TimeZoneInfo LocalTimeZone => _system.LocalTimeZone;

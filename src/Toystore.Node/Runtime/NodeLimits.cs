@@ -14,9 +14,6 @@ internal sealed record NodeLimits(long ValueBytesMax, int RequestsMax, TimeSpan 
     /// <inheritdoc cref="ToystoreOptions.StaleReads"/>
     public bool StaleReads { get; init; }
 
-    /// <summary>The longest wait for ballots that counts against a script's time. After a longer one, it is sent again.</summary>
-    public TimeSpan BallotWaitMax => Timeout / 4;
-
     /// <summary>
     /// Returns the default timeout of a read or a write of so many bytes: a second more for every 2 MiB, and 60 s at most.
     /// </summary>

@@ -39,15 +39,6 @@ internal sealed class RecentWaits(TimeProvider time)
         }
     }
 
-    /// <summary>Notes a wait for a leader's answer that ends now, if it was long.</summary>
-    public void NoteLeader(Key key, long began)
-    {
-        if (IsLong(began, out var seconds))
-        {
-            Note(key, began, new TimeSpent(Leader: seconds));
-        }
-    }
-
     /// <summary>Notes a wait. <paramref name="isBlocking"/>: true for an attempt of a command such as <c>BLPOP</c>.</summary>
     public void Note(Key key, long began, TimeSpent spent, bool isBlocking = false)
     {

@@ -107,9 +107,6 @@ internal sealed class WrappingStore : IStore
     public bool CopiesBatches => _store.CopiesBatches;
 
     /// <inheritdoc/>
-    public bool IsAtomicAcrossSlots => _store.IsAtomicAcrossSlots;
-
-    /// <inheritdoc/>
     public ValueTask<StoreRead> GetAsync(StoreKey key, CancellationToken cancellationToken) =>
         IsSecret(key) ? GetSecretAsync(key, cancellationToken) : _store.GetAsync(key, cancellationToken);
 

@@ -156,9 +156,6 @@ internal sealed class SimulatedStore : IStore
     public bool CopiesBatches => true;
 
     /// <inheritdoc/>
-    public bool IsAtomicAcrossSlots => _disk.Shards == 1;
-
-    /// <inheritdoc/>
     public bool TryPeek(in StoreKey key, Span<byte> into, out int length)
     {
         key.RequireValid();

@@ -2,7 +2,7 @@ using Toystore.Core.Bytes;
 
 namespace Toystore.Node.Peers.Messages;
 
-/// <summary>The common refusals of requests. Recognize one with <see cref="Is"/>, since another node may word it differently.</summary>
+/// <summary>The common refusals of requests. Another node may word them differently.</summary>
 internal static class Refusals
 {
     /// <summary>The refusal of a node that has not heard from another member since it started.</summary>
@@ -16,38 +16,16 @@ internal static class Refusals
     /// <summary>The refusal of a request whose slot has moved, if the new topology does not arrive in time.</summary>
     public static readonly WriteOutcome.NotDone OwnersChanged = Transient("The owners of the key have changed meanwhile.");
 
-    /// <summary>The refusal of an atomic operation for which no node could win a ballot in time, although enough owners are up.</summary>
+    /// <summary>The refusal of an atomic operation that found no leader in time, although enough voters are up.</summary>
     public static readonly WriteOutcome.NotDone NoLeader = Transient(
-        "The log's leader is changing; nothing was done.",
-        RefusalCode.NoLeader
+        "The log's leader is changing; nothing was done."
     );
 
     /// <summary>The refusal of an atomic operation whose owners do not answer.</summary>
     public static readonly WriteOutcome.NotDone TooFewVoters = new(
         NotDoneReason.Unavailable,
         "An atomic operation needs a majority of the key's owners, and too few can be reached; nothing was done. Try again when more nodes are up."
-    )
-    {
-        Code = RefusalCode.TooFewVoters,
-    };
-
-    /// <summary>The refusal of an atomic operation whose slot has a vote that cannot be recovered yet.</summary>
-    public static readonly WriteOutcome.NotDone Interrupted = new(
-        NotDoneReason.Unavailable,
-        "An interrupted transaction has used the key's slot, and another slot whose owners cannot be reached; nothing was done. Try again when more nodes are up."
-    )
-    {
-        Code = RefusalCode.Interrupted,
-    };
-
-    /// <summary>The refusal of an atomic operation whose slot has too few owners that may vote.</summary>
-    public static readonly WriteOutcome.NotDone Refilling = new(
-        NotDoneReason.Unavailable,
-        "An atomic operation needs a majority of the key's owners, and too many are being refilled; nothing was done. Start the nodes that are down."
-    )
-    {
-        Code = RefusalCode.Refilling,
-    };
+    );
 
     /// <summary>The refusal of a write whose deadline passed before its coordinator could store it.</summary>
     public static readonly WriteOutcome.NotDone LateWrite = Transient(
@@ -59,14 +37,12 @@ internal static class Refusals
 
     /// <summary>The refusal of a request that missed its quorum only because owners are overloaded.</summary>
     public static readonly WriteOutcome.NotDone OwnersOverloaded = Transient(
-        "The owners of the key are overloaded; nothing was done.",
-        RefusalCode.OwnersOverloaded
+        "The owners of the key are overloaded; nothing was done."
     );
 
     /// <summary>The refusal of a request that missed its quorum, although its owners are not known to be out of reach.</summary>
     public static readonly WriteOutcome.NotDone SlowOwners = Transient(
-        "A majority of the key's owners did not answer in time; nothing was done. Try again.",
-        RefusalCode.SlowOwners
+        "A majority of the key's owners did not answer in time; nothing was done. Try again."
     );
 
     /// <summary>The refusal of a request that missed its quorum only because its coordinator's own disk was slow.</summary>
@@ -95,11 +71,8 @@ internal static class Refusals
     );
 
     /// <summary>Returns a transient refusal.</summary>
-    public static WriteOutcome.NotDone Transient(string detail, RefusalCode code = RefusalCode.None) =>
-        new(NotDoneReason.Unavailable, detail) { IsTransient = true, Code = code };
-
-    /// <summary>True if an outcome is the refusal with this number.</summary>
-    public static bool Is(this WriteOutcome? outcome, RefusalCode code) => outcome is WriteOutcome.NotDone refusal && refusal.Code == code;
+    public static WriteOutcome.NotDone Transient(string detail) =>
+        new(NotDoneReason.Unavailable, detail) { IsTransient = true };
 
     /// <summary>Reads the number of a refusal. One that a later release has added counts as <see cref="RefusalCode.None"/>.</summary>
     public static RefusalCode ReadCode(ref ByteReader from)

@@ -48,17 +48,6 @@ internal readonly record struct OwnersNeeded(OwnerSet Old, int OfOld, OwnerSet N
         return Any(owners, Math.Max((owners / 2) + 1, cluster.Ring.QuorumsOf(slot).Strict.Reads));
     }
 
-    /// <summary>Returns the owners that are a quorum for votes and stores: a majority, and the strict W, of each set of owners.</summary>
-    public static OwnersNeeded Votes(ClusterSnapshot cluster, Slot slot, int? w = null)
-    {
-        var needed = Of(cluster, slot, w, isStrict: true);
-        var usual = Of(cluster, slot, null, isStrict: true);
-        return needed with { OfOld = Among(needed.Old, needed.OfOld, usual.OfOld), OfNew = Among(needed.New, needed.OfNew, usual.OfNew) };
-
-        static int Among(OwnerSet owners, int asked, int usual) =>
-            owners.Count == 0 ? 0 : Math.Max((owners.Count / 2) + 1, Math.Max(asked, usual));
-    }
-
     /// <summary>The W reported to clients: the larger of the two sets' quorums.</summary>
     public int Most => Math.Max(OfOld, OfNew);
 

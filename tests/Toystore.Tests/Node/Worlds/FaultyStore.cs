@@ -53,8 +53,6 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
 
     public bool CopiesBatches { get; set; }
 
-    public bool IsAtomicAcrossSlots { get; set; } = kept.IsAtomicAcrossSlots;
-
     public SlotTrees Trees => kept.Trees;
 
     public int Level => kept.Level;

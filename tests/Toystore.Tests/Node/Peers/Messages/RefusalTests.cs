@@ -20,7 +20,6 @@ public sealed class RefusalTests
     {
         var received = Passed(new WriteOutcome.NotDone(NotDoneReason.Unavailable, Refusals.SlowOwners.Detail));
         Assert.Equal((RefusalCode.None, false), (received.Code, received.IsTransient));
-        Assert.False(received.Is(RefusalCode.SlowOwners));
     }
 
     [Fact]
@@ -30,7 +29,7 @@ public sealed class RefusalTests
     [Fact]
     public void A_refusal_of_a_later_release_keeps_its_reason_and_text_and_stays_transient()
     {
-        var received = Passed(Refusals.Transient("New.", OfLaterRelease));
+        var received = Passed(Refusals.Transient("New.") with { Code = OfLaterRelease });
         Assert.Equal((NotDoneReason.Unavailable, "New.", true), (received.Reason, received.Detail, received.IsTransient));
     }
 
@@ -45,7 +44,7 @@ public sealed class RefusalTests
 
     [Fact]
     public void An_application_sees_no_code_in_an_outcome() =>
-        Assert.Equal(new WriteOutcome.NotDone(NotDoneReason.Unavailable, Refusals.SlowOwners.Detail), Refusals.SlowOwners);
+        Assert.Equal(new WriteOutcome.NotDone(NotDoneReason.Unavailable, "No."), Refusals.Transient("No.") with { Code = RefusalCode.JustLocal });
 
     [Fact]
     public void A_farewell_without_a_code_is_only_a_text_so_that_a_peer_of_any_version_can_read_it() =>
@@ -56,7 +55,7 @@ public sealed class RefusalTests
         var (header, payload) = FrameOf(writer => writer.Farewell(new ConnectionRefusal(text, code)));
         return
         [
-            Passed(Refusals.Transient(text, code)).Code,
+            Passed(Refusals.Transient(text) with { Code = code }).Code,
             Passed(new PeerReply.Refused(StoreWrite.Overloaded, text) { Code = code }).Code,
             Passed(new PeerReply.Failed(text) { Code = code }).Code,
             FrameDecoder.Farewell(header, payload)!.Code,
