@@ -31,7 +31,7 @@ public abstract record ElementReadOutcome
     /// <summary>The key holds nothing. A collection is deleted with its last element, unless it is a stream.</summary>
     public sealed record NotFound : ElementReadOutcome;
 
-    /// <summary>Too few owners answered in time. Nothing is known about the key.</summary>
+    /// <summary>Too few voters or owners answered in time. Nothing is known about the key.</summary>
     public sealed record Unavailable(string Detail) : ElementReadOutcome;
 
     /// <summary>The cluster is overloaded; retry after a moment.</summary>

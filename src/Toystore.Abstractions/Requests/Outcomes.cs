@@ -16,9 +16,9 @@ public abstract record ReadOutcome
     public int StandIns { get; init; }
 
     /// <summary>
-    /// True if the read missed its quorum and was answered by the owners that could be reached: the values may have been replaced or
+    /// True if the read lacked the leader or its quorum, and was answered by the owners in reach: the values may have been replaced or
     /// deleted elsewhere. Nodes with the setting <c>StaleReads</c> answer like this, and a single owner never with
-    /// <see cref="NotFound"/>. Whatever that setting is, a read with R = 1 is marked too if it can reach no owner, or no voter.
+    /// <see cref="NotFound"/>. Whatever that setting is, a read with R = 1 is marked too if it can reach no owner that serves the key.
     /// </summary>
     public bool MayBeStale { get; init; }
 
@@ -30,12 +30,12 @@ public abstract record ReadOutcome
     /// <param name="Context">The context to send with a write that replaces all these values.</param>
     public sealed record Found(IReadOnlyList<Value> Values, ContextToken Context) : ReadOutcome;
 
-    /// <summary>The key has no value, according to R owners.</summary>
+    /// <summary>The key has no value.</summary>
     /// <param name="Context">The versions that were deleted, if any: a write with this context replaces no value that is written meanwhile.
     /// Null if the caller asked for no context.</param>
     public sealed record NotFound(ContextToken? Context) : ReadOutcome;
 
-    /// <summary>Too few owners answered in time. Nothing is known about the key.</summary>
+    /// <summary>Too few voters or owners answered in time. Nothing is known about the key.</summary>
     public sealed record Unavailable(int Needed, int Got, string Detail) : ReadOutcome
     {
         private readonly HiddenFlag _isTransient;
@@ -138,7 +138,7 @@ public abstract record WriteOutcome
 /// <summary>The reason why a write was not done.</summary>
 public enum NotDoneReason
 {
-    /// <summary>Fewer than W owners can be reached.</summary>
+    /// <summary>A majority of the voters, or W owners, cannot be reached.</summary>
     Unavailable,
 
     /// <summary>The cluster is overloaded; retry after a moment.</summary>

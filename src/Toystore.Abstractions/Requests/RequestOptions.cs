@@ -9,7 +9,8 @@ public sealed record ReadOptions
 {
     /// <summary>
     /// The number of owners that must answer, 1..N. A read that names its R fails rather than settle for fewer answers, but for R = 1,
-    /// which works on either side of a partition: without any owner it finds nothing (<see cref="ReadOutcome.MayBeStale"/>).
+    /// which works on either side of a partition: without any owner it finds nothing (<see cref="ReadOutcome.MayBeStale"/>). A read with
+    /// R = 1 may miss the last 1 to 5 s of writes, which only the log has.
     /// </summary>
     public int? R { get; init; }
 
@@ -21,7 +22,7 @@ public sealed record ReadOptions
 
     /// <summary>
     /// True (the default) to accept answers from stand-ins for owners that cannot be reached (Dynamo §4.6), and an answer that
-    /// <see cref="ReadOutcome.MayBeStale"/>. False to require R owners: the read then sees every strict write that was completed before it.
+    /// <see cref="ReadOutcome.MayBeStale"/>. False to require a majority: the read then sees every strict write completed before it.
     /// </summary>
     public bool? Sloppy { get; init; }
 
@@ -64,14 +65,14 @@ public sealed record WriteOptions
     public ConflictPolicy? Policy { get; init; }
 
     /// <summary>
-    /// The condition that must hold for the write to happen. One owner checks it and writes atomically, with strict R and W.
+    /// The condition that must hold for the write to happen. The leader checks it and writes atomically, so it needs a majority.
     /// </summary>
     public Precondition? Precondition { get; init; }
 
     /// <summary>An id that makes retries safe: sent again with the same id, it is the same write.</summary>
     public Guid? RequestId { get; init; }
 
-    /// <summary>The durability that an owner must reach before it acknowledges the write.</summary>
+    /// <summary>The durability that an owner must reach before it acknowledges a quorum write. The log is always synced.</summary>
     public WriteDurability? Durability { get; init; }
 
     /// <summary>The time limit of the write, 1 ms to 60 s; 2 s unless configured otherwise.</summary>
@@ -86,7 +87,7 @@ public sealed record WriteOptions
     /// <summary>True if the caller does not need the context of the answer, as with <see cref="ReadOptions.OmitsContext"/>.</summary>
     internal bool OmitsContext { get; init; }
 
-    /// <summary>The update given to <see cref="IToystore.UpdateAsync"/>, on its way to the owner that applies it.</summary>
+    /// <summary>The update given to <see cref="IToystore.UpdateAsync"/>, on its way to the leader.</summary>
     internal Update? Update { get; init; }
 
     /// <summary>The try of a .NET client's numbered write, at the node that has got it; null for any other request.</summary>
