@@ -207,7 +207,11 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
 
         lock (Asked)
         {
-            Asked.Add((batch, durability));
+            // The node of a crashed process goes on retrying, with ever larger batches.
+            if (!IsOff)
+            {
+                Asked.Add((batch, durability));
+            }
         }
 
         WhenAsked?.Invoke(batch);
