@@ -267,8 +267,7 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
         return Find(target, name);
     }
 
-    // A write that is not atomic may have been acknowledged by stand-ins, so the disks say who has it. Its records are among those that were
-    // stored while it ran, and all of these count.
+    // A write that is not atomic may have fallen back, so the versions say who has it. All that were stored while it ran count.
     private int HoldersOf(CommandOp command)
     {
         var slot = Slot.Of(command.Key);

@@ -21,7 +21,7 @@ internal sealed record NamedTheme(string Name, ulong First, ulong Rest, ulong Tw
     public static IReadOnlyList<NamedTheme> All { get; } =
     [
         new("faults", 500_001, Rest: 24, Twice: 1, Basic: 2, "faults of all kinds"),
-        new("load", Shape.FirstWaiting, Rest: 8, Twice: 1, Basic: 1, "faults of all kinds, while deletes have no request id and hints wait as under load"),
+        new("load", Shape.FirstWaiting, Rest: 8, Twice: 1, Basic: 1, "faults, with unnamed deletes and hints that wait"),
         new("moves", 1_500_000, Rest: 3, Twice: 1, Basic: 1, "nodes that come and go"),
         new("contested", 3_500_021, Rest: 3, Twice: 1, Basic: 1, "topology changes while acceptors are down, lost or cut off"),
         new("upgrades", 5_500_000, Rest: 5, Twice: 1, Basic: 1, "old clusters that raise their level"),

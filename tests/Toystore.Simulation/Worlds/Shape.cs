@@ -141,7 +141,7 @@ internal sealed record Shape
     /// <summary>True if the nodes cache the collections of workloads that do not choose a cache.</summary>
     public bool CachesCollections { get; init; }
 
-    /// <summary>The first seed of each million in which missed writes wait before they become hints, and deletes have no request id.</summary>
+    /// <summary>The first seed of each million in which missed writes wait to become hints, and deletes have no request id.</summary>
     public const ulong FirstWaiting = 750_000;
 
     /// <inheritdoc cref="NodeSeams.PromptHintsMax"/>

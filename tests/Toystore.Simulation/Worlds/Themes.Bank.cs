@@ -57,7 +57,7 @@ internal static partial class Themes
         {
             Durability = needsFsync ? WriteDurability.Fsync : some.Durability,
 
-            // An operation may load all its keys at once, each with a call of its own. The last has three for each account, and a watched one.
+            // An operation may load all its keys at once, each with its own call. The last has three for each account, and a watched one.
             CallsMax = Math.Max(some.CallsMax, (3 * accounts) + 1),
             Work = some.Work with
             {
