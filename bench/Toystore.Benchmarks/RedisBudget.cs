@@ -21,7 +21,7 @@ internal static class RedisBudget
         ("kernel: sockets, files, switches", ["[kernel", "[k]"]),
         ("runtime: allocating and collecting", ["libcoreclr", "libclrgc"]),
         ("the Redis door", ["Toystore.Server."]),
-        ("requests: batches, quorums", ["Toystore.Node.Requests."]),
+        ("requests: batches, quorums", ["Toystore.Node.Quorum."]),
         ("copies: turns, rules, marks", ["Toystore.Node.Copies."]),
         ("messages between nodes", ["Toystore.Node.Peers.", "Toystore.Node.PeerService"]),
         ("versions, trees, placement", ["[Toystore.Core]"]),

@@ -2,11 +2,11 @@ using System.Runtime.CompilerServices;
 using Toystore.Calls;
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Node.Clients;
 using Toystore.Node.Eviction;
-using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
-using Toystore.Node.Routing;
+using Toystore.Node.Running;
 
 namespace Toystore.Node;
 

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Toystore.Core;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 
 namespace Toystore.Tests;
 

@@ -1,9 +1,9 @@
+using Toystore.Node.Clients;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Healing;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
-using Toystore.Node.Routing;
+using Toystore.Node.Quorum;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Backup;

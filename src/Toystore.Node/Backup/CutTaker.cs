@@ -2,10 +2,9 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Clients;
 using Toystore.Node.Cluster;
-using Toystore.Node.Jobs;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;
 

@@ -7,7 +7,7 @@ using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Node.Runtime;
 using Toystore.Queues;
 
@@ -36,7 +36,7 @@ internal sealed class KeyRestorer(
     QuorumWriteCallServices quorumWriteCallServices,
     NodeLimits limits,
     TimeProvider time,
-    Routing.CommandRouter commands,
+    Clients.CommandRouter commands,
     IWays ways
 )
 {
@@ -322,7 +322,7 @@ internal sealed class KeyRestorer(
         {
             // A write whose outcome is unknown is retried here. If the caller resent the entry, the collection's head would look like a
             // client's write.
-            switch (Routing.CollectionStore.OutcomeOf(await commands.RunAsync(request)))
+            switch (Clients.CollectionStore.OutcomeOf(await commands.RunAsync(request)))
             {
                 case ElementWriteOutcome.Done(< 0) or ElementWriteOutcome.Invalid { IsWrongType: true }:
                     return (Restored.Newer, null);

@@ -1,6 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node.Routing;
+using Toystore.Node.Clients;
 using Toystore.Queues;
 
 namespace Toystore.Node.Backup;

@@ -2,7 +2,7 @@ using Toystore.Core.Logs;
 using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
 using Toystore.Node.Cluster;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Node.Running;
 
 namespace Toystore.Node.Changes;

@@ -1,7 +1,7 @@
 using System.Text;
 using Toystore.Core;
 using Toystore.Core.Versions;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 
 namespace Toystore.Node.Changes;
 

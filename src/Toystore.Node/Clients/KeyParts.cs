@@ -1,7 +1,7 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Node.Jobs;
+using Toystore.Node.Running;
 
 namespace Toystore.Node.Clients;
 

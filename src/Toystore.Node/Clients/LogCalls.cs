@@ -3,7 +3,6 @@ using Toystore.Core.Bytes;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
-using Toystore.Node.Jobs;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;
 

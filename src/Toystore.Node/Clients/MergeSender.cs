@@ -2,11 +2,11 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
-using Toystore.Node.Jobs;
 using Toystore.Node.Merging;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
+using Toystore.Node.Running;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Clients;

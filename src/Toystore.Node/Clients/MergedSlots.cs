@@ -2,8 +2,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
-using Toystore.Node.Jobs;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;
 

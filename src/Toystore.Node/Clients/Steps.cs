@@ -1,5 +1,5 @@
 using Toystore.Commands;
-using Toystore.Node.Jobs;
+using Toystore.Node.Running;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Clients;

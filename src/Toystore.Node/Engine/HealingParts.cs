@@ -1,7 +1,7 @@
 using Toystore.Node.Copies;
 using Toystore.Node.Healing;
 using Toystore.Node.Peers;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 
 namespace Toystore.Node;
 

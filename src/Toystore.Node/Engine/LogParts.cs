@@ -1,7 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Logs;
-using Toystore.Node.Blocking;
 using Toystore.Node.Changes;
 using Toystore.Node.Clients;
 using Toystore.Node.Collections;
@@ -9,7 +8,6 @@ using Toystore.Node.Healing;
 using Toystore.Node.Logs;
 using Toystore.Node.Merging;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Routing;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;
 

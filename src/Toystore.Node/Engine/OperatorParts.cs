@@ -7,7 +7,7 @@ using Toystore.Node.Healing;
 using Toystore.Node.Membership;
 using Toystore.Node.Operators;
 using Toystore.Node.Peers;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
 

@@ -3,7 +3,7 @@ using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Storage;
 using Toystore.Tasks;
 

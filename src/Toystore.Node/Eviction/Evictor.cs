@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Cluster;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Node.Runtime;
 using Toystore.Node.Watching;
 using Toystore.Storage;

@@ -1,5 +1,5 @@
 using Toystore.Core;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 
 namespace Toystore.Node;
 

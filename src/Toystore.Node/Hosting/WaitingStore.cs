@@ -1,6 +1,6 @@
 using Toystore.Core;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 
 namespace Toystore.Node;
 

@@ -5,7 +5,7 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Collections;
 using Toystore.Node.Copies;
 using Toystore.Node.Publishing;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;
 using Toystore.Node.Watching;

@@ -3,7 +3,7 @@ using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Collections;
 using Toystore.Node.Copies;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
 

@@ -4,7 +4,6 @@ using Toystore.Core;
 using Toystore.Core.Clocks;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
-using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;

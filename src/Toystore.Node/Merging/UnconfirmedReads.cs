@@ -1,6 +1,5 @@
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node.Jobs;
 using Toystore.Node.Running;
 
 namespace Toystore.Node.Merging;

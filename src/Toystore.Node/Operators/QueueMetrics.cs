@@ -1,9 +1,9 @@
 using System.Diagnostics.Metrics;
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Node.Clients;
 using Toystore.Node.Cluster;
-using Toystore.Node.Requests;
-using Toystore.Node.Routing;
+using Toystore.Node.Quorum;
 using Toystore.Node.Runtime;
 using Toystore.Queues;
 

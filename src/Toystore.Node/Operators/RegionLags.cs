@@ -3,7 +3,7 @@ using Toystore.Core;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Healing;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 
 namespace Toystore.Node.Operators;
 

@@ -122,7 +122,7 @@ internal readonly record struct PeerHealth(PeerState State, TimeSpan Latency, in
     /// <summary>True if the link has heard from a peer since it was declared dead or has left. Membership is about to learn that.</summary>
     public bool IsBack { get; init; }
 
-    /// <summary>True if a write may count on the peer. Requests have further meanings of "up" (<c>Requests/Owners/Reach.cs</c>).</summary>
+    /// <summary>True if a write may count on the peer. Requests have further meanings of "up" (<c>Quorum/Owners/Reach.cs</c>).</summary>
     public bool IsCountedOn => State != PeerState.Refusing && !IsSilent && !IgnoresPings;
 }
 

@@ -2,7 +2,6 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
-using Toystore.Node.Blocking;
 using Toystore.Node.Cluster;
 using Toystore.Node.Publishing;
 using Toystore.Node.Watching;

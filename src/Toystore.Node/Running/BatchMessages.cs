@@ -4,10 +4,9 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Core.Logs;
-using Toystore.Node.Jobs;
 using Toystore.Node.Logs;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 
 namespace Toystore.Node.Running;
 

@@ -1,7 +1,6 @@
 using Toystore.Calls;
 using Toystore.Commands;
 using Toystore.Core.Bytes;
-using Toystore.Node.Jobs;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Running;

@@ -1,9 +1,7 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Node.Blocking;
 using Toystore.Node.Cluster;
-using Toystore.Node.Jobs;
 using Toystore.Node.Logs;
 using Toystore.Node.Runtime;
 using Toystore.Tasks;
@@ -149,7 +147,7 @@ internal sealed class CommandRunner(
 
     // A pop takes from the first of its keys that exists.
     private bool IsItsTurn(Job pop, PlaceInLine place) =>
-        BlockedClients.AwaitedBy(pop).Keys.Where(key => Keys.TypeOf(key) != KeyType.None).Take(1).All(key => waiters.IsFirst(key, place));
+        pop.FindAwaited().Keys.Where(key => Keys.TypeOf(key) != KeyType.None).Take(1).All(key => waiters.IsFirst(key, place));
 
     // All keys are asked for before any is waited for, so that they come together.
     private bool TryOpenKeys(Job job, Attempts? attempts, out Reply? failure)

@@ -2,7 +2,6 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
-using Toystore.Node.Jobs;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Running;

@@ -5,7 +5,7 @@ using Toystore.Core.Bytes;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Storage;
 
 namespace Toystore.Node.Running;

@@ -5,7 +5,7 @@ using Toystore.Core.Placement;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Logs;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
 

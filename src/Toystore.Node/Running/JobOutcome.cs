@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Running;

@@ -1,5 +1,4 @@
 using Toystore.Core.Bytes;
-using Toystore.Node.Jobs;
 
 namespace Toystore.Node.Running;
 

@@ -1,7 +1,6 @@
 using Toystore.Calls;
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node.Jobs;
 using Toystore.Node.Logs;
 
 namespace Toystore.Node.Running;

@@ -6,7 +6,7 @@ using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Running;

@@ -3,9 +3,8 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Core.Versions;
-using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 
 namespace Toystore.Node.Running;
 

@@ -1,5 +1,4 @@
 using Toystore.Commands;
-using Toystore.Node.Jobs;
 using Toystore.Node.Logs;
 using Toystore.Node.Runtime;
 

@@ -2,7 +2,6 @@ using Toystore.Core;
 using Toystore.Core.Clocks;
 using Toystore.Node.Collections;
 using Toystore.Node.Copies;
-using Toystore.Node.Jobs;
 using Toystore.Node.Logs;
 using Toystore.Node.Runtime;
 

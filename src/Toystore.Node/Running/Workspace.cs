@@ -1,7 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Versions;
-using Toystore.Node.Jobs;
 
 namespace Toystore.Node.Running;
 

@@ -1,5 +1,5 @@
 using Toystore.Node.Cluster;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Watching;

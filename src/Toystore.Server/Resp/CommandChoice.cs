@@ -1,5 +1,5 @@
 using Toystore.Commands;
-using Toystore.Node.Routing;
+using Toystore.Node.Clients;
 
 namespace Toystore.Server.Resp;
 

@@ -3,7 +3,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Server.Access;
 
 namespace Toystore.Server.Resp;

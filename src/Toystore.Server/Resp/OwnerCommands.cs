@@ -1,7 +1,7 @@
 using Toystore.Commands;
 using Toystore.Node;
-using Toystore.Node.Jobs;
-using Toystore.Node.Routing;
+using Toystore.Node.Clients;
+using Toystore.Node.Running;
 using Toystore.Server.Access;
 
 namespace Toystore.Server.Resp;

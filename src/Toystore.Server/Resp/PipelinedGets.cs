@@ -3,7 +3,7 @@ using Toystore.Core;
 using Toystore.Core.Access;
 using Toystore.Node;
 using Toystore.Node.Insight;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Server.Resp;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Toystore.Commands;
-using Toystore.Node.Routing;
+using Toystore.Node.Clients;
 
 namespace Toystore.Server.Resp;
 

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using Toystore.Commands;
-using Toystore.Node.Jobs;
+using Toystore.Node.Running;
 using Toystore.Tasks;
 
 namespace Toystore.Server.Resp;

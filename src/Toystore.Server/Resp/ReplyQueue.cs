@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Toystore.Commands;
-using Toystore.Node.Jobs;
-using Toystore.Node.Routing;
+using Toystore.Node.Clients;
+using Toystore.Node.Running;
 using Toystore.Tasks;
 
 namespace Toystore.Server.Resp;

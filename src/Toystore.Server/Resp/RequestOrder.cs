@@ -1,4 +1,4 @@
-using Toystore.Node.Routing;
+using Toystore.Node.Clients;
 
 namespace Toystore.Server.Resp;
 

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node.Jobs;
+using Toystore.Node.Running;
 using Toystore.Tasks;
 
 namespace Toystore.Server.Resp;
@@ -33,7 +33,7 @@ internal sealed class RequestStarter(
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     public async ValueTask BeginAsync(RespRequest request)
     {
-        // Step 1a of an INCR (ARCHITECTURE.md): Choose finds the command and its path, and StartAsync begins it when its turn has come.
+        // Choose finds the command and its path, and StartAsync begins it when its turn has come.
         // Next: PathChooser.PathOf, through CommandChoice.Find.
         order.EndRunIfIdle();
         var start = await WaitForTurnAsync(Choose(request));
@@ -171,7 +171,7 @@ internal sealed class RequestStarter(
 
     private ValueTask QueueJobAsync(in Start start)
     {
-        // Step 1c of an INCR: the request becomes a job, and ReplyQueue.AddJobAsync gives it a place among the connection's replies.
+        // The request becomes a job, and ReplyQueue.AddJobAsync gives it a place among the connection's replies.
         // Next: SessionKeys.Run, which AddJobAsync calls.
         var command = start.Command!;
         Job? job;

@@ -4,7 +4,7 @@ using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Toystore.Commands;
 using Toystore.Node;
-using Toystore.Node.Blocking;
+using Toystore.Node.Clients;
 
 namespace Toystore.Server.Resp;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
 using Toystore.Commands;
 using Toystore.Node;
-using Toystore.Node.Jobs;
+using Toystore.Node.Running;
 
 namespace Toystore.Server.Resp;
 

@@ -2,10 +2,9 @@ using System.Net;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Access;
-using Toystore.Node.Blocking;
-using Toystore.Node.Jobs;
+using Toystore.Node.Clients;
 using Toystore.Node.Publishing;
-using Toystore.Node.Routing;
+using Toystore.Node.Running;
 using Toystore.Server.Access;
 
 namespace Toystore.Server.Resp;

@@ -1,6 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node.Jobs;
+using Toystore.Node.Running;
 
 namespace Toystore.Server.Resp;
 

@@ -1,7 +1,7 @@
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node.Jobs;
-using Toystore.Node.Routing;
+using Toystore.Node.Clients;
+using Toystore.Node.Running;
 
 namespace Toystore.Server.Resp;
 

@@ -8,7 +8,7 @@ using Toystore.Caching;
 using Toystore.Caching.Hybrid;
 using Toystore.Core;
 using Toystore.Node;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Caching;

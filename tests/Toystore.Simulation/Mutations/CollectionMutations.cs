@@ -10,7 +10,7 @@ internal static class CollectionMutations
     private const string Head = "src/Toystore.Node/Collections/CollectionHead.cs";
     private const string Tidier = "src/Toystore.Node/Collections/CollectionTidier.cs";
     private const string Execution = "src/Toystore.Node/Running/Execution.cs";
-    private const string Job = "src/Toystore.Node/Jobs/Job.cs";
+    private const string Job = "src/Toystore.Node/Running/Job.cs";
     private const string Container = "src/Toystore.Core/Versions/Container.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =

@@ -47,7 +47,7 @@ internal static class CounterMutations
                 "reset-forgets-shares",
                 "A SET or a delete of a counter does not note the shares that it takes away.",
                 new Edit(
-                    "src/Toystore.Node/Requests/Plain/CounterWrites.cs",
+                    "src/Toystore.Node/Quorum/Coordinators/CounterWrites.cs",
                     "var write = KeepingShares(plain,",
                     "var write = IsPlanted ? plain : KeepingShares(plain,"
                 )

@@ -3,8 +3,8 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes in standing in for owners, and in keeping what they missed.</summary>
 internal static class HintMutations
 {
-    private const string WriteCall = "src/Toystore.Node/Requests/QuorumCalls/QuorumWriteCall.cs";
-    private const string StandIns = "src/Toystore.Node/Requests/QuorumCalls/QuorumWriteCall.StandIns.cs";
+    private const string WriteCall = "src/Toystore.Node/Quorum/Calls/QuorumWriteCall.cs";
+    private const string StandIns = "src/Toystore.Node/Quorum/Calls/QuorumWriteCall.StandIns.cs";
     private const string Read = "src/Toystore.Core/Quorum/ReadQuorum.cs";
     private const string Delivery = "src/Toystore.Node/Healing/HintDelivery.Giving.cs";
     private const string HintStore = "src/Toystore.Node/Copies/HintStore.cs";

@@ -180,7 +180,7 @@ internal static class LogMutations
             "log-is-skipped-by-listings",
             "A listing does not have the log written behind first.",
             new Edit(
-                "src/Toystore.Node/Requests/Router.cs",
+                "src/Toystore.Node/Quorum/Router.cs",
                 ": Ways is null || isLocal ? null",
                 ": Ways is null || isLocal || IsPlanted ? null"
             )

@@ -9,7 +9,7 @@ internal static class MoveMutations
     private const string Known = "src/Toystore.Node/Copies/KnownSlots.cs";
     private const string Refilling = "src/Toystore.Core/Healing/Refilling.cs";
     private const string Rounds = "src/Toystore.Node/Healing/RepairService.cs";
-    private const string Needed = "src/Toystore.Node/Requests/Owners/OwnersNeeded.cs";
+    private const string Needed = "src/Toystore.Node/Quorum/Owners/OwnersNeeded.cs";
     private const string Progress = "src/Toystore.Core/Placement/Progress.cs";
     private const string Former = "src/Toystore.Node/Healing/FormerCopies.cs";
     private const string Floors = "src/Toystore.Core/Healing/FloorRounds.cs";

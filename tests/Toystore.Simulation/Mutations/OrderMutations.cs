@@ -35,7 +35,7 @@ internal static class OrderMutations
             "stale-read-after-timeout",
             "A read that has timed out is answered without a quorum, although its owners are only slow.",
             new Edit(
-                "src/Toystore.Node/Requests/Owners/Reach.cs",
+                "src/Toystore.Node/Quorum/Owners/Reach.cs",
                 "&& (!failure.IsTransient ||",
                 "&& (IsPlanted || !failure.IsTransient ||"
             )
@@ -59,7 +59,7 @@ internal static class OrderMutations
             "requests-pass-each-other",
             "A connection's gathered GETs and operations do not wait for each other.",
             new Edit(
-                "src/Toystore.Node/Routing/ConnectionRuns.cs",
+                "src/Toystore.Node/Clients/ConnectionRuns.cs",
                 "if (_way != request.Way || _isClosed)",
                 "if ((_way != request.Way && !IsPlanted) || _isClosed)"
             )

@@ -6,7 +6,7 @@ namespace Toystore.Simulation.Mutations;
 internal static class PartitionMutations
 {
     private const string Update = "src/Toystore.Abstractions/Typed/ObjectUpdate.cs";
-    private const string Reach = "src/Toystore.Node/Requests/Owners/Reach.cs";
+    private const string Reach = "src/Toystore.Node/Quorum/Owners/Reach.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [
@@ -38,13 +38,13 @@ internal static class PartitionMutations
             new(
                 "stale-read-is-not-marked",
                 "An answer without a quorum does not say that it may be stale.",
-                new Edit("src/Toystore.Node/Requests/Plain/ReadCoordinator.cs", "MayBeStale = true", "MayBeStale = !IsPlanted")
+                new Edit("src/Toystore.Node/Quorum/Coordinators/ReadCoordinator.cs", "MayBeStale = true", "MayBeStale = !IsPlanted")
             ),
             new(
                 "one-owner-finds-nothing",
                 "Fewer than R owners say that a key does not exist.",
                 new Edit(
-                    "src/Toystore.Node/Requests/Plain/ReadCoordinator.cs",
+                    "src/Toystore.Node/Quorum/Coordinators/ReadCoordinator.cs",
                     "if (shown is ReadOutcome.NotFound)",
                     "if (shown is ReadOutcome.NotFound && !IsPlanted)"
                 )

@@ -5,8 +5,8 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes in coordinating reads.</summary>
 internal static class ReadMutations
 {
-    private const string Reader = "src/Toystore.Node/Requests/QuorumCalls/QuorumReader.cs";
-    private const string ReadCall = "src/Toystore.Node/Requests/QuorumCalls/QuorumReadCall.cs";
+    private const string Reader = "src/Toystore.Node/Quorum/Calls/QuorumReader.cs";
+    private const string ReadCall = "src/Toystore.Node/Quorum/Calls/QuorumReadCall.cs";
     private const string Presentation = "src/Toystore.Core/Versions/Presentation.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =

@@ -5,7 +5,7 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes about global keys outside their voters (docs/protocols/regions.md, rules 1 and 3).</summary>
 internal static class RegionFallbackMutations
 {
-    private const string Fallback = "src/Toystore.Node/Requests/Owners/Reach.cs";
+    private const string Fallback = "src/Toystore.Node/Quorum/Owners/Reach.cs";
     private const int Plain = (int)Shape.FirstInRegions + 500_000;
     private const int Ordered = (int)Shape.FirstOrderedInRegions + 500_000;
 
@@ -31,7 +31,7 @@ internal static class RegionFallbackMutations
             "region-write-passes-as-strict",
             "A write of a global key in a region reports no stand-ins.",
             new Edit(
-                "src/Toystore.Node/Requests/WriteRouter.Regions.cs",
+                "src/Toystore.Node/Quorum/WriteRouter.Regions.cs",
                 "StandIns = done.Copies",
                 "StandIns = IsPlanted ? 0 : done.Copies"
             )
@@ -43,7 +43,7 @@ internal static class RegionFallbackMutations
             "region-read-passes-as-fresh",
             "A read of a global key in a region is not marked as stale.",
             new Edit(
-                "src/Toystore.Node/Requests/ReadRouter.cs",
+                "src/Toystore.Node/Quorum/ReadRouter.cs",
                 "outcome with { MayBeStale = true",
                 "outcome with { MayBeStale = !IsPlanted"
             )

@@ -22,7 +22,7 @@ internal static class RegionLocalMutations
                 "condition-on-local-key",
                 "The voters carry out a conditional write of a local key.",
                 new Edit(
-                    "src/Toystore.Node/Requests/WriteRouter.cs",
+                    "src/Toystore.Node/Quorum/WriteRouter.cs",
                     "if (options.DependsOnValue && snapshot.View == OwnerView.Local)",
                     "snapshot = IsPlanted && options.DependsOnValue ? snapshot.Voters : snapshot; if (options.DependsOnValue && snapshot.View == OwnerView.Local)"
                 )

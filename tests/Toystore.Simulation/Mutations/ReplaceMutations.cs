@@ -13,7 +13,7 @@ internal static class ReplaceMutations
                 "replace-asks-nobody",
                 "A write replaces what its coordinator holds, and asks no other owner.",
                 new Edit(
-                    "src/Toystore.Node/Requests/Plain/WriteCoordinator.cs",
+                    "src/Toystore.Node/Quorum/Coordinators/WriteCoordinator.cs",
                     "await reader.AskAsync(cluster, request.Key, covering, request.Sloppy",
                     "await reader.AskAsync(cluster, request.Key, IsPlanted ? 1 : covering, request.Sloppy"
                 )

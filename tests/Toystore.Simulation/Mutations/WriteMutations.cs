@@ -6,8 +6,8 @@ namespace Toystore.Simulation.Mutations;
 internal static class WriteMutations
 {
     private const string Conditional = "src/Toystore.Node/Running/ConditionalWrites.cs";
-    private const string WriteCall = "src/Toystore.Node/Requests/QuorumCalls/QuorumWriteCall.cs";
-    private const string Router = "src/Toystore.Node/Requests/Router.cs";
+    private const string WriteCall = "src/Toystore.Node/Quorum/Calls/QuorumWriteCall.cs";
+    private const string Router = "src/Toystore.Node/Quorum/Router.cs";
     private const string Service = "src/Toystore.Node/Engine/PeerService.Storing.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
@@ -21,7 +21,7 @@ internal static class WriteMutations
             "owners-need-not-sync",
             "The other owners are not asked to sync a write that is acknowledged as synced.",
             new Edit(
-                "src/Toystore.Node/Requests/Plain/WriteSpreader.cs",
+                "src/Toystore.Node/Quorum/Coordinators/WriteSpreader.cs",
                 "new PeerRequest.Store(request.Key, local.Result, durability.ToStore(),",
                 "new PeerRequest.Store(request.Key, local.Result, IsPlanted ? Durability.Os : durability.ToStore(),"
             )
@@ -39,7 +39,7 @@ internal static class WriteMutations
             "lost-forward-is-not-done",
             "A write that was handed to an owner that did not answer is reported as not done, and goes to the next one.",
             new Edit(
-                "src/Toystore.Node/Requests/WriteRouter.cs",
+                "src/Toystore.Node/Quorum/WriteRouter.cs",
                 "            PeerReply.Unreachable or PeerReply.StaleEpoch =>",
                 "            PeerReply.Lost or PeerReply.Failed when IsPlanted => new WriteOutcome.NotDone(NotDoneReason.Unavailable, $\"{node}: {FailedCalls.Describe(reply)}\"),\n            PeerReply.Unreachable or PeerReply.StaleEpoch =>"
             )
@@ -48,7 +48,7 @@ internal static class WriteMutations
             "last-write-below-higher",
             "A last write is minted below what other owners hold.",
             new Edit(
-                "src/Toystore.Node/Requests/Plain/WriteCoordinator.cs",
+                "src/Toystore.Node/Quorum/Coordinators/WriteCoordinator.cs",
                 "Last = reading.Container!.LastWrite?.Dot ?? default",
                 "Last = IsPlanted ? default : reading.Container!.LastWrite?.Dot ?? default"
             )
@@ -57,7 +57,7 @@ internal static class WriteMutations
             "delete-reads-nothing",
             "A delete without a context deletes what its coordinator holds, not what a quorum does.",
             new Edit(
-                "src/Toystore.Node/Requests/Plain/WriteCoordinator.cs",
+                "src/Toystore.Node/Quorum/Coordinators/WriteCoordinator.cs",
                 "var reading = await reader.ReadAsync(cluster, key, asked, request.Sloppy, deadline, CancellationToken.None);",
                 "var reading = await reader.ReadAsync(cluster, key, IsPlanted ? 1 : asked, request.Sloppy, deadline, CancellationToken.None);"
             )

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Options;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Abstractions;

@@ -19,16 +19,12 @@ public sealed class LayerTests
         "Publishing",
         "Membership",
         "Copies",
-        "Requests",
+        "Quorum",
         "Watching",
-        "Voting",
         "Collections",
-        "Jobs",
-        "Blocking",
-        "Rounds",
-        "Routing",
         "Logs",
         "Running",
+        "Merging",
         "Clients",
         "Eviction",
         "Healing",
@@ -65,7 +61,7 @@ public sealed class LayerTests
     public void Only_Reach_says_what_the_state_of_a_link_means_for_a_request() =>
         Assert.Equal(
             ["PeerChoice.cs", "Reach.cs", "Up.cs"],
-            FilesOf(["Requests", "Voting", "Collections", "Jobs", "Blocking", "Rounds", "Routing"])
+            FilesOf(["Quorum", "Collections", "Running", "Merging", "Clients"])
                 .Where(static file => Regex.IsMatch(Sources.Text(file), @"\bPeerState\.|\bIsCountedOn\b"))
                 .Select(Path.GetFileName)
                 .Order(StringComparer.Ordinal)

@@ -1,6 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core.Access;
-using Toystore.Node.Jobs;
+using Toystore.Node.Running;
 using Toystore.Node.Sockets;
 using Toystore.Server.Access;
 using Toystore.Tests.Server.Resp;

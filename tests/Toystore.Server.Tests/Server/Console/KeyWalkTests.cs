@@ -1,5 +1,5 @@
 using Toystore.Core;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Server.Console;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;

@@ -1,7 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Storage;
 
 namespace Toystore.Tests.Server.Console;

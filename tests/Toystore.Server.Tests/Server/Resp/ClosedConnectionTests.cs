@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Server.Resp;
 
 namespace Toystore.Tests.Server.Resp;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Toystore.Node;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Server.Resp;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;

@@ -1,7 +1,7 @@
 using System.Text;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 
 namespace Toystore.Tests.Server.Resp;
 

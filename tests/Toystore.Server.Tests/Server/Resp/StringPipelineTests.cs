@@ -1,7 +1,7 @@
 using System.Globalization;
 using Toystore.Core.Placement;
 using Toystore.Node;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Node.Sockets;
 using Toystore.Server.Resp;
 using Toystore.Storage;

@@ -1,7 +1,7 @@
 using Toystore.Commands;
 using Toystore.Node.Collections;
-using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Running;
 using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;

@@ -1,7 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Running;
 using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;

@@ -1,7 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Clients;
 using Toystore.Node.Cluster;
-using Toystore.Node.Routing;
 using Toystore.Tests.Core.Placement;
 
 namespace Toystore.Tests.Node.Clients;

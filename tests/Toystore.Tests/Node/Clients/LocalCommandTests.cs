@@ -2,7 +2,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Tests.Node.Collections;
-using Toystore.Tests.Node.Requests;
+using Toystore.Tests.Node.Quorum;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Clients;

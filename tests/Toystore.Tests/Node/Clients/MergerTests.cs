@@ -1,6 +1,6 @@
 using Toystore.Core;
 using Toystore.Node.Collections;
-using Toystore.Node.Jobs;
+using Toystore.Node.Running;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 

@@ -1,6 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core.Placement;
-using Toystore.Node.Jobs;
+using Toystore.Node.Running;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 

@@ -1,8 +1,7 @@
 using Toystore.Commands;
-using Toystore.Node.Blocking;
-using Toystore.Node.Jobs;
+using Toystore.Node.Clients;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Routing;
+using Toystore.Node.Running;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node.Jobs;
+using Toystore.Node.Running;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 

@@ -1,4 +1,4 @@
-using Toystore.Node.Routing;
+using Toystore.Node.Clients;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Collections;

@@ -3,7 +3,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Collections;
-using Toystore.Node.Jobs;
+using Toystore.Node.Running;
 
 namespace Toystore.Tests.Node.Collections;
 

@@ -1,6 +1,6 @@
 using Toystore.Commands;
-using Toystore.Node.Jobs;
-using Toystore.Node.Routing;
+using Toystore.Node.Clients;
+using Toystore.Node.Running;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Collections;

@@ -4,7 +4,7 @@ using Toystore.Core.Placement;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Tests.Node.Membership;

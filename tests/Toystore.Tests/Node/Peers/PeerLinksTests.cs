@@ -4,7 +4,7 @@ using Toystore.Core;
 using Toystore.Core.Versions;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Storage;
 
 namespace Toystore.Tests.Node.Peers;

@@ -1,7 +1,6 @@
 using Toystore.Calls;
 using Toystore.Commands;
 using Toystore.Core.Placement;
-using Toystore.Node.Jobs;
 using Toystore.Node.Running;
 using Toystore.Storage;
 using Toystore.Tests.Node.Collections;

@@ -1,5 +1,4 @@
 using Toystore.Commands;
-using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Running;
 using Toystore.Tests.Node.Collections;

@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Node.Jobs;
+using Toystore.Node.Running;
 using Toystore.Node.Runtime;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;

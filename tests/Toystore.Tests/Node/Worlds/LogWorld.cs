@@ -2,7 +2,6 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Core.Versions;
-using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;

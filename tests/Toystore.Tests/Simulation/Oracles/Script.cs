@@ -2,7 +2,7 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Copies;
-using Toystore.Node.Requests;
+using Toystore.Node.Quorum;
 using Toystore.Node.Runtime;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Histories;

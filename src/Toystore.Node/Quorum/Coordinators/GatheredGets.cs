@@ -1,0 +1,133 @@
+using System.Buffers;
+using Toystore.Core;
+using Toystore.Core.Bytes;
+using Toystore.Core.Versions;
+using Toystore.Node.Runtime;
+using Toystore.Node.Sockets;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Quorum;
+
+/// <summary>
+/// <c>GET</c>s that go to the log's leader as one operation, since an operation for each would cost ten times as much. The request is their
+/// keys. The reply has, for each, a count and then a value's bytes.
+/// </summary>
+/// <remarks>
+/// During an iteration of a <see cref="SocketLoop"/>, the operation stays open until all sockets have been read. So fifty clients with one
+/// request each cost as little as one pipeline.
+/// </remarks>
+internal sealed class GatheredGets(IWays ways, Deadline deadline)
+{
+    /// <summary>The count for a key that needs an operation of its own, such as one with a large value or a collection.</summary>
+    public const int Unread = 0;
+
+    /// <summary>The count for a key without a value.</summary>
+    public const int Absent = 1;
+
+    /// <summary>The count for an empty value. That of any other is higher by its length.</summary>
+    public const int Empty = 2;
+
+    /// <summary>The size of the largest value in a reply, in bytes.</summary>
+    public const int ValueBytesMax = 32 << 10;
+
+    /// <summary>The size of a reply, in bytes, from which its remaining keys stay unread.</summary>
+    public const int ReplyBytesMax = 1 << 20;
+
+    private const int EnoughKeys = 224; // no further connection joins so many
+
+    [ThreadStatic]
+    private static GatheredGets? _open;
+
+    private readonly ArrayBufferWriter<byte> _keys = new();
+    private readonly TaskCompletionSource _ended = new();
+    private (int Count, ReadOnlyMemory<byte> Value)[]? _results; // null unless the leader has answered
+    private bool _isBegun;
+
+    /// <summary>The number of keys.</summary>
+    public int Count { get; private set; }
+
+    /// <summary>True if the leader has answered.</summary>
+    public bool IsAnswered => _results is not null;
+
+    private IWays Ways => ways;
+
+    /// <summary>
+    /// Returns the operation that the thread's next keys join. The caller adds them, and calls <see cref="RunAsync"/> before it awaits.
+    /// </summary>
+    public static GatheredGets Open(IWays ways, TimeSpan timeout, TimeProvider time) =>
+        _open is { Count: < EnoughKeys } open && open.Ways == ways ? open : _open = new GatheredGets(ways, Deadline.After(timeout, time));
+
+    /// <summary>Returns the keys of a request.</summary>
+    public static List<Key> KeysIn(ReadOnlyMemory<byte> request)
+    {
+        var keys = new List<Key>();
+        var from = new ByteReader(request);
+        while (!from.IsAtEnd && !from.HasFailed)
+        {
+            keys.Add(from.Key());
+        }
+
+        return keys;
+    }
+
+    /// <summary>Adds a copy of a key.</summary>
+    public void Add(Key key)
+    {
+        new ByteWriter(_keys).Key(key);
+        Count++;
+    }
+
+    /// <summary>Completes when the leader has answered, or the time is up.</summary>
+    public Task RunAsync()
+    {
+        if (!_isBegun)
+        {
+            _isBegun = true;
+            _ = AskAsync();
+        }
+
+        return _ended.Task;
+    }
+
+    /// <summary>Returns true if the leader has read the key at a place. <paramref name="value"/>: null if it has none.</summary>
+    public bool TryValueOf(int place, out ReadOnlyMemory<byte>? value)
+    {
+        var (count, bytes) = _results?[place] ?? (Unread, default);
+        value = count >= Empty ? bytes : default(ReadOnlyMemory<byte>?);
+        return count != Unread;
+    }
+
+    private async Unawaited AskAsync()
+    {
+        await SocketLoop.EndOfIteration;
+        if (_open == this)
+        {
+            _open = null;
+        }
+
+        try
+        {
+            _results = ResultsOf(await ways.GetAsync(_keys.WrittenMemory, deadline));
+        }
+        catch (Exception problem)
+        {
+            _ended.SetException(problem);
+            return;
+        }
+
+        _ended.SetResult();
+    }
+
+    private (int, ReadOnlyMemory<byte>)[]? ResultsOf(ReadOnlyMemory<byte> reply)
+    {
+        var from = new ByteReader(reply);
+        var results = new (int, ReadOnlyMemory<byte>)[Count];
+        for (var place = 0; place < results.Length && !from.HasFailed; place++)
+        {
+            var count = from.Number(limit: Empty + ValueBytesMax + 1);
+            results[place] = (count, from.Memory(Math.Max(0, count - Empty)));
+        }
+
+        return from.IsWhole ? results : null;
+    }
+}

@@ -1,0 +1,52 @@
+using Toystore.Core;
+using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Quorum;
+
+/// <summary>
+/// The requests for global keys in a cluster that has a log, as <see cref="Router"/> needs them. The implementation is in a higher layer,
+/// because the log uses this one.
+/// </summary>
+internal interface IWays
+{
+    /// <summary>Reads a key.</summary>
+    ValueTask<ReadOutcome> ReadAsync(
+        ClusterSnapshot cluster,
+        Key key,
+        ReadOptions options,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    );
+
+    /// <summary>Returns the leader's reply to <see cref="GatheredGets"/>; empty if there is none in time.</summary>
+    ValueTask<ReadOnlyMemory<byte>> GetAsync(ReadOnlyMemory<byte> keys, Deadline deadline);
+
+    /// <summary>Returns the log's container of a key; null if there is no answer in time.</summary>
+    ValueTask<Container?> ReadLoggedAsync(Key key, Deadline deadline);
+
+    /// <summary>Gives the log what a strict write quorum of a key has. Returns false if there is no answer in time.</summary>
+    ValueTask<bool> TrySyncAsync(ClusterSnapshot cluster, Key key, Deadline deadline);
+
+    /// <summary>Waits until the owners have the log's writes. Returns false if that takes too long, or some are out of reach.</summary>
+    ValueTask<bool> TryFlushAsync(FlushScope scope, Deadline deadline);
+
+    /// <summary>Writes, deletes or updates a key.</summary>
+    ValueTask<WriteAttempt> WriteAsync(RoutedWrite write);
+
+    /// <summary>
+    /// Waits until the owners have all that the log has. Returns the outcome of the listing if that fails; otherwise null.
+    /// </summary>
+    ValueTask<ListOutcome?> BeforeListingAsync(ListOptions options, Deadline deadline);
+}
+
+/// <summary>The writes that a flush brings to the owners.</summary>
+internal enum FlushScope
+{
+    /// <summary>All writes.</summary>
+    All,
+
+    /// <summary>The writes of marked caches. The items of a job queue beside them can still come and go in memory.</summary>
+    Caches,
+}

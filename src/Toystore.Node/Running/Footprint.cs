@@ -1,0 +1,117 @@
+using Toystore.Commands;
+using Toystore.Core;
+
+namespace Toystore.Node.Running;
+
+/// <summary>
+/// The keys that a job has really read and changed, for client-side caching. A script may use keys that it does not declare, and only the
+/// leader knows whether another client has written a key just before. The leader fills the footprint before the job is answered.
+/// </summary>
+internal sealed class Footprint
+{
+    private const int BatchBytesMax = 4 << 20; // of the footprints in one message; the others stay unknown
+    private const int KeyBytesMin = 40;
+
+    /// <summary>False if the job has failed, or was answered from its receipt.</summary>
+    public bool IsKnown { get; set; }
+
+    /// <summary>The keys that its reading commands have used.</summary>
+    public HashSet<Key> Read { get; } = [];
+
+    /// <summary>The keys that it has changed, each with its write if nothing else has changed the key in that effect.</summary>
+    public Dictionary<Key, SoleWrite?> Changed { get; } = [];
+
+    /// <summary>True if any of these jobs has a footprint.</summary>
+    public static bool AreWanted(Job[] jobs) => Array.Exists(jobs, static job => job.Footprint is not null);
+
+    /// <summary>Returns the replies of jobs for their sender. If any job has a footprint, one more reply carries them all.</summary>
+    public static IReadOnlyList<Reply> Append(Job[] jobs, IReadOnlyList<Reply> replies)
+    {
+        if (!AreWanted(jobs))
+        {
+            return replies;
+        }
+
+        var all = new List<Reply>();
+        var bytes = 0L;
+        foreach (var footprint in jobs.Select(static job => job.Footprint))
+        {
+            bytes += footprint?.Read.Concat(footprint.Changed.Keys).Sum(static key => (long)KeyBytesMin + key.Length) ?? 0;
+            all.Add(footprint is { IsKnown: true } && bytes <= BatchBytesMax ? footprint.ToReply() : Reply.Null.Instance);
+        }
+
+        return [.. replies, new Reply.Array(all)];
+    }
+
+    /// <summary>Undoes <see cref="Append"/>, and fills the footprints of the jobs. Returns null if the last reply is missing.</summary>
+    public static Reply[]? Extract(Job[] jobs, Reply[]? replies)
+    {
+        if (!AreWanted(jobs))
+        {
+            return replies;
+        }
+
+        if (replies is not [.. var answers, Reply.Array(var all)])
+        {
+            return null;
+        }
+
+        foreach (var (job, encoded) in jobs.Zip(all))
+        {
+            if (job.Footprint is { } footprint)
+            {
+                footprint.IsKnown = footprint.TryFill(encoded);
+            }
+        }
+
+        return answers;
+    }
+
+    /// <summary>Forgets an earlier run of the job.</summary>
+    public void Clear()
+    {
+        IsKnown = false;
+        Read.Clear();
+        Changed.Clear();
+    }
+
+    private Reply ToReply()
+    {
+        var changes = Changed.Select(static each =>
+            each.Value is var (before, after)
+                ? Reply.Of([new Reply.Bulk(each.Key.Memory), Reply.Of((long)before), Reply.Of((long)after)])
+                : Reply.Of([new Reply.Bulk(each.Key.Memory)])
+        );
+        return Reply.Of(Read.Select(static key => new Reply.Bulk(key.Memory)).Concat(changes));
+    }
+
+    private bool TryFill(Reply encoded)
+    {
+        if (encoded is not Reply.Array(var items))
+        {
+            return false;
+        }
+
+        foreach (var item in items)
+        {
+            switch (item)
+            {
+                case Reply.Bulk(var bytes) when Key.TryCreate(bytes, out var key):
+                    Read.Add(key);
+                    break;
+                case Reply.Array([Reply.Bulk(var bytes), ..] parts) when Key.TryCreate(bytes, out var key):
+                    Changed[key] = parts is [_, Reply.Integer(var before), Reply.Integer(var after)]
+                        ? new SoleWrite((ulong)before, (ulong)after)
+                        : null;
+                    break;
+                default:
+                    return false;
+            }
+        }
+
+        return true;
+    }
+}
+
+/// <summary>A write that carries the changes of one job only, with the digests of the key's container before and after it.</summary>
+internal readonly record struct SoleWrite(ulong Before, ulong After);
