@@ -25,7 +25,10 @@ internal static class PartReader
         var key = KeyOf(query);
         return await commands.ReadUncountedAsync(ElementCommands.ToRead(key, options, isStrict: true)) switch
         {
-            Reply.Error { Cause: ErrorCause.Unavailable } => new PartPage(null, "the leader or the owners of a collection are out of reach"),
+            Reply.Error { Cause: ErrorCause.Unavailable } => new PartPage(
+                null,
+                "the leader or the owners of a collection are out of reach"
+            ),
             Reply.Error { Cause: not ErrorCause.WrongType } error => throw new BackupException($"A collection cannot be read: {error.Text}")
             {
                 IsTransient = true,

@@ -109,7 +109,10 @@ internal sealed class ClusterFounding(
         if (edition.Topology.Level.Number == ClusterLevel.Newest)
         {
             var policies = topology.Policies.OrElse(setup.PolicyToFound);
-            edition = edition with { Topology = edition.Topology.With(setup.SettingsToFound).With(policies).With(VoterChoice.First(topology)) };
+            edition = edition with
+            {
+                Topology = edition.Topology.With(setup.SettingsToFound).With(policies).With(VoterChoice.First(topology)),
+            };
         }
 
         // Only the topology is laid out anew. The fingerprint in the edition stays that of the options, whose layout of owners is the mixed

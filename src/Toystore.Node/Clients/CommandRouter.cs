@@ -49,12 +49,7 @@ internal sealed partial class CommandRouter(
     /// <param name="name">The name of the request in metrics and spans; null for that of the job's command.</param>
     /// <param name="isRequest">False for a job that does not count as a client's request, such as one that is run again.</param>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<Reply> RunAsync(
-        Job job,
-        bool marksStale = false,
-        string? name = null,
-        bool isRequest = true
-    )
+    public async ValueTask<Reply> RunAsync(Job job, bool marksStale = false, string? name = null, bool isRequest = true)
     {
         if (Admit(job, isRequest ? Begin(job, name) : default, out var admitted) is { } refusal)
         {

@@ -62,9 +62,7 @@ internal sealed class ConnectionRuns
             return Meets(request, KeyUse.Read | KeyUse.Written);
         }
 
-        return request.IsAloneOnKeys
-            ? SharesWrittenKey(request)
-            : _hasLoneRequest && request.Writes && Meets(request, KeyUse.Alone);
+        return request.IsAloneOnKeys ? SharesWrittenKey(request) : _hasLoneRequest && request.Writes && Meets(request, KeyUse.Alone);
     }
 
     /// <summary>True if the run and a request have a key in common, which one of them writes.</summary>

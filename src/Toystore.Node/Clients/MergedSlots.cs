@@ -151,9 +151,8 @@ internal sealed class MergedSlots(
     // A write that W owners have is in the log if fewer than W have failed to deliver. Nobody waits for an owner that is out of reach.
     private static bool IsDelivered(ClusterSnapshot now, Slot slot, Dictionary<NodeId, OwnerAnswer?> answerOf)
     {
-        var failed = Array.FindAll(
-            now.Whole.Ring.AllOwners(slot).ToArray(),
-            owner => answerOf.GetValueOrDefault(owner) is not OwnerAnswer.Undelivered(var slots) || slots.Contains(slot)
+        var failed = Array.FindAll(now.Whole.Ring.AllOwners(slot).ToArray(), owner =>
+            answerOf.GetValueOrDefault(owner) is not OwnerAnswer.Undelivered(var slots) || slots.Contains(slot)
         );
         return failed.Length < now.Ring.QuorumsOf(slot).Writes || !Array.Exists(failed, answerOf.ContainsKey);
     }

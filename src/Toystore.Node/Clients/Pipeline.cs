@@ -42,9 +42,7 @@ internal sealed class Pipeline(
     private static readonly TimeSpan AskedTimeMax = TimeSpan.FromSeconds(1); // other clients wait for the batch
     private static readonly Reply NoLeader = Errors.Of(Refusals.NoLeader);
     private static readonly Reply Abandoned = Errors.Of(ErrorCause.Busy, "The client has left; nothing was done.");
-    private static readonly Reply TooLarge = SizeErrors.Of(
-        $"A command or a transaction can have at most {JobCodec.BytesMax >> 20} MiB."
-    );
+    private static readonly Reply TooLarge = SizeErrors.Of($"A command or a transaction can have at most {JobCodec.BytesMax >> 20} MiB.");
     private static readonly Reply NoMajority = Errors.Of(
         ErrorCause.Unavailable,
         "A majority of the voting nodes cannot be reached; nothing was done. Try again when more nodes are up."

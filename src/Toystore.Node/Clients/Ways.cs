@@ -150,9 +150,7 @@ internal sealed class Ways(
         }
 
         counters.CountFallback();
-        var attempt = options.DependsOnValue
-            ? await shares.AddAsync(cluster, key, options)
-            : await writeRouter.RouteWriteAsync(write);
+        var attempt = options.DependsOnValue ? await shares.AddAsync(cluster, key, options) : await writeRouter.RouteWriteAsync(write);
         merged.Note(slot);
         return attempt;
     }

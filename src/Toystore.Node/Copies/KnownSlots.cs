@@ -145,7 +145,6 @@ internal sealed partial class KnownSlots
 
             Publish();
         }
-
     }
 
     /// <summary>
@@ -346,9 +345,7 @@ internal sealed partial class KnownSlots
         lock (_lock)
         {
             var wanted = _refilling.Lacking.Union(_refilling.Staying).Intersect(settled);
-            var unchanged = wanted
-                .Slots()
-                .Where(slot => _ring.Topology.SinceOf(slot) <= document );
+            var unchanged = wanted.Slots().Where(slot => _ring.Topology.SinceOf(slot) <= document);
             foreach (var slot in unchanged)
             {
                 if (_refilling.Merged(from, slot, knowing.Contains(slot), stood.Contains(slot)))

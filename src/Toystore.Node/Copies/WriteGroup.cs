@@ -277,13 +277,7 @@ internal sealed class WriteGroup(
         }
 
         _turn!.InGroup = _members.Count;
-        _members.Add(
-            new Member(_turn, record, part)
-            {
-                Trace = TraceOf(place, tree, length, value),
-                FollowsWrite = followsWrite,
-            }
-        );
+        _members.Add(new Member(_turn, record, part) { Trace = TraceOf(place, tree, length, value), FollowsWrite = followsWrite });
         return true;
     }
 

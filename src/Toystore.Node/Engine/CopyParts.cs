@@ -39,11 +39,7 @@ internal sealed class CopyParts
         Check = new DiskCheck(_cluster.Now.Whole.Ring, basis.Self, basis.Limits.Timeout, seams.Time);
         Positions = new Positions(seams.Store, _shardCounters, _cluster, seams.Time, seams.Log);
         Outside = new OutsideVersions(seams.Store, Floors, Mint, _cluster);
-        Known = new KnownSlots(seams.Store, setup.Ring, basis.Self, seams.Time, seams.Log)
-        {
-            Marks = Marks,
-            Positions = Positions,
-        };
+        Known = new KnownSlots(seams.Store, setup.Ring, basis.Self, seams.Time, seams.Log) { Marks = Marks, Positions = Positions };
         Life = new DiskLife(seams.Store, Mint, DiskLife.NumberOf(seams.Disk, basis.Random.Next()), seams.Boot, seams.Time, seams.Log);
         Met = new MetMembers(seams.Store, seams.Time);
         Trees = new TreeBuilder(seams.Store, Untidy, seams.Time, seams.Log) { Outside = Outside };

@@ -105,15 +105,7 @@ internal sealed class JobParts
         {
             Commands.PublishWaits(meter);
             Reloads.Publish(meter, () => CollectionBytes, () => (LeadersCache ?? Cache).FitToHeap());
-            new QueueMetrics(
-                parts.Cluster,
-                parts.Reach,
-                parts.Serving,
-                parts.Limits,
-                parts.Time,
-                requests.Lister,
-                Commands
-            ).Publish(meter);
+            new QueueMetrics(parts.Cluster, parts.Reach, parts.Serving, parts.Limits, parts.Time, requests.Lister, Commands).Publish(meter);
         }
     }
 
@@ -147,7 +139,16 @@ internal sealed class JobParts
     private Merger MergerOf(NodeBasis basis, CopyParts copies, CoordinationParts parts, RunningParts running)
     {
         var time = parts.Time;
-        var reader = new KeyReader(parts.Peers, parts.Reach, parts.Learner, parts.Reader, parts.OwnCopies, copies.Outside, parts.Wheel, time);
+        var reader = new KeyReader(
+            parts.Peers,
+            parts.Reach,
+            parts.Learner,
+            parts.Reader,
+            parts.OwnCopies,
+            copies.Outside,
+            parts.Wheel,
+            time
+        );
         var loader = new CollectionLoader(parts.Replica, parts.Reader, Local, Cache, parts.Limits, time);
         return new Merger(
             new KeyOpener(reader, Cache, loader, basis.Seams.OpenBytesMax, parts.Wheel, time),

@@ -211,7 +211,19 @@ internal sealed class LogParts
         var runner = new Runner(
             Log,
             workspace,
-            new CommandRunner(Log, workspace, execution, longRuns, behind, _waiters, _running.Queries, limits, seams.OpenBytesMax, random, time),
+            new CommandRunner(
+                Log,
+                workspace,
+                execution,
+                longRuns,
+                behind,
+                _waiters,
+                _running.Queries,
+                limits,
+                seams.OpenBytesMax,
+                random,
+                time
+            ),
             new RecordRunner(
                 cluster,
                 workspace,

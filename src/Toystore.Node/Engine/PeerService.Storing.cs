@@ -99,11 +99,7 @@ internal sealed partial class PeerService
     }
 
     private static Arrival ArrivalOf(PeerRequest.Store write, ulong since) =>
-        new(IsForeign: true, write.Newest, write.Stamp)
-        {
-            Since = since,
-            IsOffer = write.IsOffer,
-        };
+        new(IsForeign: true, write.Newest, write.Stamp) { Since = since, IsOffer = write.IsOffer };
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<PeerReply> ReplyToAsync(PeerRequest.Store write, ValueTask<LocalWrite> changing)

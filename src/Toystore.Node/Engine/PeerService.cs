@@ -109,9 +109,7 @@ internal sealed partial class PeerService(
                 or PeerRequest.ReadContainer
                 or PeerRequest.Many;
 
-    private static bool IsForwardedWrite(PeerRequest request) =>
-        request
-            is PeerRequest.CoordinateWrite or PeerRequest.Merge;
+    private static bool IsForwardedWrite(PeerRequest request) => request is PeerRequest.CoordinateWrite or PeerRequest.Merge;
 
     // Returns null for a request that depends on the topology.
     private PeerReply? AnswerUnderAnyTopology(ClusterSnapshot snapshot, in PeerCall call) =>
@@ -139,7 +137,8 @@ internal sealed partial class PeerService(
     private ValueTask<PeerReply> AnswerAsync(ClusterSnapshot snapshot, in PeerCall call, CancellationToken cancellationToken) =>
         call.Request switch
         {
-            PeerRequest.ReadContainer read => Fence(snapshot, call, read.Key, owns: true) ?? ReadContainerAsync(read.Key, cancellationToken),
+            PeerRequest.ReadContainer read => Fence(snapshot, call, read.Key, owns: true)
+                ?? ReadContainerAsync(read.Key, cancellationToken),
             PeerRequest.ReadDigest read => Fence(snapshot, call, read.Key, owns: true) ?? ReadDigestAsync(read.Key, cancellationToken),
             PeerRequest.Many many => StoreAsync(snapshot, call, many, cancellationToken),
             PeerRequest.Store { For: var target } write when target != default => Fence(snapshot, call, write.Key, owns: false)

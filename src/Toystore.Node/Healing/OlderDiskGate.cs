@@ -232,12 +232,7 @@ internal sealed class OlderDiskGate(
         private static async ValueTask<PeerReply> MarkUnverifiedAsync(ValueTask<PeerReply> answering)
         {
             var reply = await answering;
-            return reply is PeerReply.Held or PeerReply.HeldDigest or PeerReply.Keys
-                ? reply with
-                {
-                    IsUnverified = true,
-                }
-                : reply;
+            return reply is PeerReply.Held or PeerReply.HeldDigest or PeerReply.Keys ? reply with { IsUnverified = true } : reply;
         }
     }
 }

@@ -53,9 +53,7 @@ internal sealed class LeaderRank(CurrentCluster cluster, IStore store, KnownSlot
     {
         var now = cluster.Now;
         var ownRegion = RankOfRegion(now, now.Self);
-        return Voters.Where(voter =>
-            voter != now.Self && reach.IsConnected(voter) && (!CanLead || RankOfRegion(now, voter) < ownRegion)
-        );
+        return Voters.Where(voter => voter != now.Self && reach.IsConnected(voter) && (!CanLead || RankOfRegion(now, voter) < ownRegion));
     }
 
     /// <summary>True for a voter in another region that may be within reach.</summary>
@@ -95,7 +93,9 @@ internal sealed class LeaderRank(CurrentCluster cluster, IStore store, KnownSlot
         }
 
         var region = now.Topology.RegionOf(node);
-        return layout.Find(region) is { IsWitness: false } ? layout.Voting.TakeWhile(each => each != region).Count() : RegionLayout.RegionsMax;
+        return layout.Find(region) is { IsWitness: false }
+            ? layout.Voting.TakeWhile(each => each != region).Count()
+            : RegionLayout.RegionsMax;
     }
 
     private int CountAble(VoterGroup group, ClusterSnapshot now, Func<NodeId, Readiness>? readinessOf)

@@ -84,7 +84,10 @@ internal sealed class KeyOpener(
 
         cached.ShowPacked(reading.Record.Packed, head);
         cached.Collection.HideExpired(now);
-        return (StoredKey.OfCollection(key, reading with { Certainty = CertaintyOf(cached, reading) }, head, cached.Collection, cached, now), null);
+        return (
+            StoredKey.OfCollection(key, reading with { Certainty = CertaintyOf(cached, reading) }, head, cached.Collection, cached, now),
+            null
+        );
     }
 
     // A sloppy quorum may lack elements anyway. But a majority of the owners has more than this node, and nobody asks them.
@@ -106,7 +109,13 @@ internal sealed class KeyOpener(
     }
 
     // Returns false if the load takes too long. It goes on by itself, so a later try gets further.
-    private async Task<bool> TryLoadAsync(ClusterSnapshot cluster, CachedCollection cached, CollectionHead head, ulong digest, Deadline until)
+    private async Task<bool> TryLoadAsync(
+        ClusterSnapshot cluster,
+        CachedCollection cached,
+        CollectionHead head,
+        ulong digest,
+        Deadline until
+    )
     {
         if (!await Alarm.EndsBeforeAsync(cached.Loading, until, wheel))
         {

@@ -70,7 +70,14 @@ internal sealed class KeyReader(
         WriteOutcome.NotDone? transient = null;
         if (reach.CanReadStrictly(cluster, slot))
         {
-            var strict = await reader.ReadAsync(cluster, key, quorums.Strict.Reads, sloppy: false, ThirdOf(deadline), CancellationToken.None);
+            var strict = await reader.ReadAsync(
+                cluster,
+                key,
+                quorums.Strict.Reads,
+                sloppy: false,
+                ThirdOf(deadline),
+                CancellationToken.None
+            );
             if (strict.Container is { } agreed)
             {
                 return new KeyReading(agreed, Certainty.Strict);

@@ -67,7 +67,10 @@ internal sealed class ShareWriter(
         }
 
         var needed = cluster.Ring.QuorumsOf(slot).Reads;
-        if (deadline.HasPassed(time) || (await counters.ReadCounterAsync(cluster, key, needed, sloppy: true, deadline)).Container is not { } record)
+        if (
+            deadline.HasPassed(time)
+            || (await counters.ReadCounterAsync(cluster, key, needed, sloppy: true, deadline)).Container is not { } record
+        )
         {
             return Late;
         }
@@ -103,6 +106,9 @@ internal sealed class ShareWriter(
             streams.Announce(key, name);
         }
 
-        return done with { Update = result };
+        return done with
+        {
+            Update = result,
+        };
     }
 }

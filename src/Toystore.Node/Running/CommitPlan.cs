@@ -254,8 +254,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         cache.Hidden.Prune(key.Record, key.Found.Collection is null ? [] : key.Head!.Generations, keepsFound, key.Content.Collection);
 
     // True if the write ends a collection with records, or follows such a write, and is not in the log.
-    private bool LeavesRemovalsUnconfirmed(StoredKey key) =>
-        !IsAtomic && (key.Cached is not null || UnconfirmedDeletes.AreIn(key.Record));
+    private bool LeavesRemovalsUnconfirmed(StoredKey key) => !IsAtomic && (key.Cached is not null || UnconfirmedDeletes.AreIn(key.Record));
 
     private void Add(StoredKey key)
     {

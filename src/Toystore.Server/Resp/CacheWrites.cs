@@ -3,13 +3,7 @@ using Toystore.Node.Eviction;
 namespace Toystore.Server.Resp;
 
 /// <summary>Reports requests to the marked caches, and stops the reader while a write waits at a <see cref="WriteGate"/>.</summary>
-internal sealed class CacheWrites(
-    RespSession session,
-    CommandTable commands,
-    GetGatherer gets,
-    IncomingRequests incoming,
-    ReplyQueue queue
-)
+internal sealed class CacheWrites(RespSession session, CommandTable commands, GetGatherer gets, IncomingRequests incoming, ReplyQueue queue)
 {
     private List<WriteGate.Ticket>? _tickets; // of the requests that have begun since the reader last waited
 

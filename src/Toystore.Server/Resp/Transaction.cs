@@ -68,7 +68,10 @@ internal sealed class Transaction(int database)
         {
             if (command.Store is not null)
             {
-                yield return command.InRun(request) with { Way = RunWay.Log };
+                yield return command.InRun(request) with
+                {
+                    Way = RunWay.Log,
+                };
             }
         }
     }

@@ -23,7 +23,8 @@ internal sealed class StepLoad
     public StepLoad(IReadOnlyList<RealNode> nodes, IEnumerable<(StepKind Kind, bool IsOneSlot)> clients, string name = "steps")
     {
         _name = name;
-        _clients = [
+        _clients =
+        [
             .. clients.Select(
                 (client, number) =>
                     Task.Factory.StartNew(

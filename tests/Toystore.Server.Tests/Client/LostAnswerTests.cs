@@ -16,7 +16,12 @@ public sealed class LostAnswerTests
         await using var server = await GuardedServer.StartAsync(hasToken: false);
         using var http = new HttpClient();
         await using var proxy = await ScriptedNode.StartAsync(context => ForwardAsync(context, http, server.Address));
-        var options = new ToystoreHttpOptions { Nodes = [proxy.Address], RingInterval = null, Timeout = TimeSpan.FromSeconds(30) };
+        var options = new ToystoreHttpOptions
+        {
+            Nodes = [proxy.Address],
+            RingInterval = null,
+            Timeout = TimeSpan.FromSeconds(30),
+        };
         using var client = new ToystoreHttpClient(options);
         var absent = new WriteOptions { Precondition = new Precondition.Absent() };
 

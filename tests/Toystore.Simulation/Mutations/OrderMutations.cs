@@ -34,11 +34,7 @@ internal static class OrderMutations
         new(
             "stale-read-after-timeout",
             "A read that has timed out is answered without a quorum, although its owners are only slow.",
-            new Edit(
-                "src/Toystore.Node/Quorum/Owners/Reach.cs",
-                "&& (!failure.IsTransient ||",
-                "&& (IsPlanted || !failure.IsTransient ||"
-            )
+            new Edit("src/Toystore.Node/Quorum/Owners/Reach.cs", "&& (!failure.IsTransient ||", "&& (IsPlanted || !failure.IsTransient ||")
         )
         {
             From = (int)(Shape.FirstStalling + Shape.FirstUsual),

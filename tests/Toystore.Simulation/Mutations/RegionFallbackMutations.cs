@@ -30,11 +30,7 @@ internal static class RegionFallbackMutations
         new(
             "region-write-passes-as-strict",
             "A write of a global key in a region reports no stand-ins.",
-            new Edit(
-                "src/Toystore.Node/Quorum/WriteRouter.Regions.cs",
-                "StandIns = done.Copies",
-                "StandIns = IsPlanted ? 0 : done.Copies"
-            )
+            new Edit("src/Toystore.Node/Quorum/WriteRouter.Regions.cs", "StandIns = done.Copies", "StandIns = IsPlanted ? 0 : done.Copies")
         )
         {
             From = Plain,
@@ -42,11 +38,7 @@ internal static class RegionFallbackMutations
         new(
             "region-read-passes-as-fresh",
             "A read of a global key in a region is not marked as stale.",
-            new Edit(
-                "src/Toystore.Node/Quorum/ReadRouter.cs",
-                "outcome with { MayBeStale = true",
-                "outcome with { MayBeStale = !IsPlanted"
-            )
+            new Edit("src/Toystore.Node/Quorum/ReadRouter.cs", "outcome with { MayBeStale = true", "outcome with { MayBeStale = !IsPlanted")
         )
         {
             From = Plain,

@@ -36,8 +36,7 @@ internal static class FrameTypes
     /// taken although the first was refused.
     /// </summary>
     public static bool IsIdempotent(this FrameType type) =>
-        type is not (FrameType.CoordinateWrite or FrameType.Store or FrameType.StoreTogether or FrameType.Merge)
-        && !type.IsOfConnection();
+        type is not (FrameType.CoordinateWrite or FrameType.Store or FrameType.StoreTogether or FrameType.Merge) && !type.IsOfConnection();
 
     /// <summary>True if a frame has many requests that are writes, so that it must not arrive twice, whatever its type says.</summary>
     public static bool HasManyWrites(ReadOnlyMemory<byte> frame)

@@ -90,7 +90,10 @@ internal abstract partial record PeerRequest
             for (var index = 0; index < each.Length; index++)
             {
                 var type = (FrameType)from.U8();
-                if (type is not (FrameType.Store or FrameType.StoreTogether) || MessageTable.Request(type)!.Read(ref from) is not { } request)
+                if (
+                    type is not (FrameType.Store or FrameType.StoreTogether)
+                    || MessageTable.Request(type)!.Read(ref from) is not { } request
+                )
                 {
                     return null;
                 }

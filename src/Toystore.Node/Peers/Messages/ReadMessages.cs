@@ -77,7 +77,6 @@ internal abstract partial record PeerReply
             to.Bool(Unknowing);
         }
 
-        internal static PeerReply Parse(ref ByteReader from) =>
-            new HeldDigest(from.U64(), from.Bool());
+        internal static PeerReply Parse(ref ByteReader from) => new HeldDigest(from.U64(), from.Bool());
     }
 }

@@ -17,9 +17,7 @@ internal static class Refusals
     public static readonly WriteOutcome.NotDone OwnersChanged = Transient("The owners of the key have changed meanwhile.");
 
     /// <summary>The refusal of an atomic operation that found no leader in time, although enough voters are up.</summary>
-    public static readonly WriteOutcome.NotDone NoLeader = Transient(
-        "The log's leader is changing; nothing was done."
-    );
+    public static readonly WriteOutcome.NotDone NoLeader = Transient("The log's leader is changing; nothing was done.");
 
     /// <summary>The refusal of an atomic operation whose owners do not answer.</summary>
     public static readonly WriteOutcome.NotDone TooFewVoters = new(
@@ -36,9 +34,7 @@ internal static class Refusals
     public static readonly WriteOutcome.NotDone LateRequest = Transient("The request timed out before it could begin; nothing was done.");
 
     /// <summary>The refusal of a request that missed its quorum only because owners are overloaded.</summary>
-    public static readonly WriteOutcome.NotDone OwnersOverloaded = Transient(
-        "The owners of the key are overloaded; nothing was done."
-    );
+    public static readonly WriteOutcome.NotDone OwnersOverloaded = Transient("The owners of the key are overloaded; nothing was done.");
 
     /// <summary>The refusal of a request that missed its quorum, although its owners are not known to be out of reach.</summary>
     public static readonly WriteOutcome.NotDone SlowOwners = Transient(
@@ -71,8 +67,7 @@ internal static class Refusals
     );
 
     /// <summary>Returns a transient refusal.</summary>
-    public static WriteOutcome.NotDone Transient(string detail) =>
-        new(NotDoneReason.Unavailable, detail) { IsTransient = true };
+    public static WriteOutcome.NotDone Transient(string detail) => new(NotDoneReason.Unavailable, detail) { IsTransient = true };
 
     /// <summary>Reads the number of a refusal. One that a later release has added counts as <see cref="RefusalCode.None"/>.</summary>
     public static RefusalCode ReadCode(ref ByteReader from)

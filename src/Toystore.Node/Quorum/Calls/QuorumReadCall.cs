@@ -172,10 +172,7 @@ internal sealed partial class QuorumReadCall : AnswerSignal
     public QuorumReading WithLocalCopyNoted(QuorumReading reading)
     {
         var isLeftOut = _self < 0 && _cluster.PositionToRead(_slot) >= 0;
-        return reading with
-        {
-            LacksOwnCopy = isLeftOut || (_self >= 0 && !_fold.HasContainerOf(_self) && !_fold.IsUnknowing(_self)),
-        };
+        return reading with { LacksOwnCopy = isLeftOut || (_self >= 0 && !_fold.HasContainerOf(_self) && !_fold.IsUnknowing(_self)) };
     }
 
     /// <summary>The members that were asked before the deadline.</summary>

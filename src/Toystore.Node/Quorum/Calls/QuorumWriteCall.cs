@@ -418,18 +418,18 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
                 ? await _services.Replica.ReadRecordAsync(request.Key, CancellationToken.None)
                 : new HeldContainer(await _services.HintStore.ReadAsync(request.Key, CancellationToken.None), Unknowing: false);
         return held.Unknowing || !held.Container.Context.Covers(request.Container.Context)
-                ? new PeerReply.Stale(stamp)
-                : await _services.Peers.CallAsync(
-                    node,
-                    _epoch,
-                    request with
-                    {
-                        Container = held.Container,
-                        Stamp = stamp,
-                    },
-                    _deadline,
-                    CancellationToken.None
-                );
+            ? new PeerReply.Stale(stamp)
+            : await _services.Peers.CallAsync(
+                node,
+                _epoch,
+                request with
+                {
+                    Container = held.Container,
+                    Stamp = stamp,
+                },
+                _deadline,
+                CancellationToken.None
+            );
     }
 
     private void AddOwn(int owner, StoreWrite written) => AddWritten(owner, written, OwnProblem(written));

@@ -273,11 +273,7 @@ internal sealed class WriteSpreader(
         )
         {
             newer = request.Cluster.ContinueIn(newer, request.Key);
-            request = request with
-            {
-                Cluster = newer,
-                Needed = OwnersNeeded.Of(newer, request.Slot, request.Options.W),
-            };
+            request = request with { Cluster = newer, Needed = OwnersNeeded.Of(newer, request.Slot, request.Options.W) };
             var quorumCall = Begin(request, store);
             var self = newer.PositionOfSelf(request.Slot);
             SendToOthers(request, quorumCall, self);

@@ -56,7 +56,9 @@ internal sealed class FakeSharedStream : Stream
             var length = BinaryPrimitives.ReadInt32LittleEndian(buffer.Span);
             var number = BinaryPrimitives.ReadUInt32LittleEndian(buffer.Span[sizeof(int)..]);
             var call = CallCodec.Read(buffer.Slice(HeaderBytes, length).ToArray());
-            _connection.ToNode(call is null ? null : FakeNode.KeyOf(call), call is { Try.IsRepeat: true }, () => _ = AnswerAsync(number, call));
+            _connection.ToNode(call is null ? null : FakeNode.KeyOf(call), call is { Try.IsRepeat: true }, () =>
+                _ = AnswerAsync(number, call)
+            );
             buffer = buffer[(HeaderBytes + length)..];
         }
 

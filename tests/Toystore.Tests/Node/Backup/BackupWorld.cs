@@ -37,11 +37,15 @@ internal sealed class BackupWorld
 
     /// <summary>Runs a scenario in a settled cluster, in which no node may log an error.</summary>
     public static void RunSettled(int members, Func<BackupWorld, Task> scenario) =>
-        LogWorld.Run(members == 1 ? new ClusterShape(1, 1, 1, 1) : new ClusterShape(members), cluster => scenario(new BackupWorld(cluster)));
+        LogWorld.Run(members == 1 ? new ClusterShape(1, 1, 1, 1) : new ClusterShape(members), cluster =>
+            scenario(new BackupWorld(cluster))
+        );
 
     /// <summary>Has a node take a cut.</summary>
     public static async Task<BackupCut> CutAsync(TestCluster cluster, int node) =>
-        (await RunCut.TakeAsync(new RetryingCluster(cluster.Nodes[node].Engine.Backup, TimeSpan.FromSeconds(10), cluster.Time), default)).Cut;
+        (
+            await RunCut.TakeAsync(new RetryingCluster(cluster.Nodes[node].Engine.Backup, TimeSpan.FromSeconds(10), cluster.Time), default)
+        ).Cut;
 
     /// <summary>Returns the entries of a backup as text, sorted; the elements of a collection are in one line.</summary>
     public static async Task<List<string>> LinesAsync(Archive archive, BackupManifest backup)

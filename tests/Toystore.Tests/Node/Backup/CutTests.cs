@@ -39,7 +39,8 @@ public sealed class CutTests
         });
 
     [Fact]
-    public void Values_are_read_only_from_a_cut() => BackupWorld.Run(static async world =>
+    public void Values_are_read_only_from_a_cut() =>
+        BackupWorld.Run(static async world =>
         {
             var query = new SlotQuery([0], SlotDetail.Values, [], null);
             Assert.False((await Assert.ThrowsAsync<BackupException>(() => world.Node.ReadSlotsAsync(query, default))).IsTransient);

@@ -225,8 +225,7 @@ public sealed class SurveyTests
         });
 
     [Fact]
-    public void A_collection_has_the_write_of_one_owner_whose_stand_in_is_silent() =>
-        TestCluster.Run(Five, async cluster =>
+    public void A_collection_has_the_write_of_one_owner_whose_stand_in_is_silent() => TestCluster.Run(Five, async cluster =>
         {
             var (owners, others) = MembersOf(cluster);
             await cluster.AskAsync(owners[0], "sadd cart x");

@@ -149,7 +149,11 @@ public sealed class VoterChangeTests
             async Task<TopologyOutcome> ChangeAsync(string what, Func<Edition, TopologyVerdict> change, CancellationToken cancellationToken)
             {
                 await cluster.PassAsync(10);
-                if (change(Edition.First(NewestOf(cluster), cluster.Nodes[0].Id, cluster.Time.GetUtcNow(), what)) is TopologyVerdict.Next(var next))
+                if (
+                    change(Edition.First(NewestOf(cluster), cluster.Nodes[0].Id, cluster.Time.GetUtcNow(), what)) is TopologyVerdict.Next(
+                        var next
+                    )
+                )
                 {
                     Follow(cluster, next.Next());
                 }

@@ -94,39 +94,33 @@ public sealed class CommandTests
             await cluster.AskAsync(0, "rpush {t} a b");
             cluster.Nodes[0].Store.Writable = StoreWrite.Full;
             cluster.Nodes[0].Store.Rule = static _ => StoreWrite.Full;
-            Assert.Equal(
-                ["a", "[b]"],
-                [await cluster.AskAsync(0, "lpop {t}"), await cluster.AskAsync(0, "lrange {t} 0 -1")]
-            );
+            Assert.Equal(["a", "[b]"], [await cluster.AskAsync(0, "lpop {t}"), await cluster.AskAsync(0, "lrange {t} 0 -1")]);
         });
 
     [Fact]
     public void A_script_that_returns_the_error_of_a_changing_leader_runs_once() =>
-        LogWorld.Run(
-            async cluster =>
+        LogWorld.Run(async cluster =>
+        {
+            foreach (
+                var error in (Reply.Error[])[(Reply.Error)Errors.Of(Refusals.NoLeader), Errors.Of(ErrorCause.Busy, "The owners are slow.")]
+            )
             {
-                foreach (
-                    var error in (Reply.Error[])
-                        [(Reply.Error)Errors.Of(Refusals.NoLeader), Errors.Of(ErrorCause.Busy, "The owners are slow.")]
-                )
-                {
-                    var script = Words.Of("eval", "redis.call('incr', KEYS[1]) return redis.error_reply(ARGV[1])", 2, "a", "b", error.Text);
-                    Assert.Equal("TRYAGAIN", Asking.Text(await cluster.Nodes[2].Engine.Commands.RunAsync(script)));
-                }
-
-                Assert.Equal("2", await cluster.AskAsync(2, "get a"));
+                var script = Words.Of("eval", "redis.call('incr', KEYS[1]) return redis.error_reply(ARGV[1])", 2, "a", "b", error.Text);
+                Assert.Equal("TRYAGAIN", Asking.Text(await cluster.Nodes[2].Engine.Commands.RunAsync(script)));
             }
-        );
+
+            Assert.Equal("2", await cluster.AskAsync(2, "get a"));
+        });
 
     [Fact]
     public void A_command_whose_owners_hang_names_them() => LogWorld.Run(LogWorld.Five, async cluster =>
-    {
-        cluster.Delay(0, static request => request is PeerRequest.ToOwner, 60_000, 1, 2, 3);
+        {
+            cluster.Delay(0, static request => request is PeerRequest.ToOwner, 60_000, 1, 2, 3);
 
-        var reply = await cluster.Nodes[4].Engine.Commands.RunAsync(Words.Of("smembers", cluster.KeyOf(1, 2, 3)));
+            var reply = await cluster.Nodes[4].Engine.Commands.RunAsync(Words.Of("smembers", cluster.KeyOf(1, 2, 3)));
 
-        Assert.StartsWith("TRYAGAIN The owners of the key are slow", Assert.IsType<Reply.Error>(reply).Text, StringComparison.Ordinal);
-    });
+            Assert.StartsWith("TRYAGAIN The owners of the key are slow", Assert.IsType<Reply.Error>(reply).Text, StringComparison.Ordinal);
+        });
 
     [Fact]
     public void No_client_reads_or_writes_the_record_of_an_element() =>

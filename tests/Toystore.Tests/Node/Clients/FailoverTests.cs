@@ -16,31 +16,31 @@ public sealed class FailoverTests
     [InlineData(Passage.LoseRequest)]
     [InlineData(Passage.LoseReply)]
     public void A_pop_whose_call_is_lost_takes_one_item_and_returns_it(Passage passage) => LogWorld.Run(LogWorld.Five, async cluster =>
-    {
-        await cluster.AskAsync(4, "rpush list a b c");
-        cluster.Link(4, 0).FailNextBatch(passage);
+        {
+            await cluster.AskAsync(4, "rpush list a b c");
+            cluster.Link(4, 0).FailNextBatch(passage);
 
-        Assert.Equal(["a", "[b c]"], [await cluster.AskAsync(4, "lpop list"), await cluster.AskAsync(4, "lrange list 0 -1")]);
-    });
+            Assert.Equal(["a", "[b c]"], [await cluster.AskAsync(4, "lpop list"), await cluster.AskAsync(4, "lrange list 0 -1")]);
+        });
 
     [Fact]
     public void A_large_transaction_whose_reply_is_lost_runs_once() => LogWorld.Run(LogWorld.Five, async cluster =>
-    {
-        await cluster.AskAsync(4, "rpush list a b c");
-        cluster.Link(4, 0).FailNextBatch(Passage.BreakAfter);
+        {
+            await cluster.AskAsync(4, "rpush list a b c");
+            cluster.Link(4, 0).FailNextBatch(Passage.BreakAfter);
 
-        Assert.Equal("[a 11002]", await cluster.ExecAsync(4, "lpop list", $"rpush list {ThreeOwners.Members(11_000)}"));
-        Assert.Equal("11002", await cluster.AskAsync(4, "llen list"));
-    });
+            Assert.Equal("[a 11002]", await cluster.ExecAsync(4, "lpop list", $"rpush list {ThreeOwners.Members(11_000)}"));
+            Assert.Equal("11002", await cluster.AskAsync(4, "llen list"));
+        });
 
     [Fact]
     public void A_write_of_elements_whose_reply_is_lost_gets_it_from_its_receipt() => LogWorld.Run(LogWorld.Five, async cluster =>
-    {
-        await cluster.CallAsync(4, "sadd set a b");
-        cluster.Link(4, 0).FailNextBatch(Passage.BreakAfter);
+        {
+            await cluster.CallAsync(4, "sadd set a b");
+            cluster.Link(4, 0).FailNextBatch(Passage.BreakAfter);
 
-        Assert.Equal(new ElementWriteOutcome.Done(1), await cluster[4].RemoveElementsAsync("set", ["a"u8.ToArray()]));
-    });
+            Assert.Equal(new ElementWriteOutcome.Done(1), await cluster[4].RemoveElementsAsync("set", ["a"u8.ToArray()]));
+        });
 
     [Theory]
     [InlineData("set KEY v", "del KEY", "1", "exists KEY", "0")]
@@ -132,36 +132,36 @@ public sealed class FailoverTests
 
     [Fact]
     public void A_leader_that_has_hung_overwrites_no_later_write() => LogWorld.Run(LogWorld.Five, async cluster =>
-    {
-        await cluster.CallAsync(4, "hset hash f 0");
-        cluster.Isolate(0, Passage.LoseRequest);
-        cluster.Fabric.Sent.Clear();
-        Assert.Equal(["0", "0"], [await cluster.CallAsync(4, "hset hash f 1"), await cluster.CallAsync(4, "hset hash f 2")]);
-        var late = cluster.Fabric.Sent.Find(static sent => sent.Request.Operations() > 0);
+        {
+            await cluster.CallAsync(4, "hset hash f 0");
+            cluster.Isolate(0, Passage.LoseRequest);
+            cluster.Fabric.Sent.Clear();
+            Assert.Equal(["0", "0"], [await cluster.CallAsync(4, "hset hash f 1"), await cluster.CallAsync(4, "hset hash f 2")]);
+            var late = cluster.Fabric.Sent.Find(static sent => sent.Request.Operations() > 0);
 
-        cluster.Heal();
-        var deadline = Deadline.After(TimeSpan.FromSeconds(2), cluster.Nodes[4].Clock);
-        await cluster.Nodes[4].Network.CallAsync(late.To, late.Epoch, late.Request, deadline, CancellationToken.None);
+            cluster.Heal();
+            var deadline = Deadline.After(TimeSpan.FromSeconds(2), cluster.Nodes[4].Clock);
+            await cluster.Nodes[4].Network.CallAsync(late.To, late.Epoch, late.Request, deadline, CancellationToken.None);
 
-        Assert.Equal("2", await cluster.CallAsync(4, "hget hash f"));
-    });
+            Assert.Equal("2", await cluster.CallAsync(4, "hget hash f"));
+        });
 
     [Fact]
     public void A_leader_that_cannot_send_is_replaced() => LogWorld.Run(LogWorld.Five, async cluster =>
-    {
-        Assert.Equal("1", await cluster.AskAsync(3, "incr a"));
-        for (var other = 1; other < cluster.Nodes.Count; other++)
         {
-            cluster.Link(0, other).Rule = static _ => Passage.Refuse;
-            cluster.Link(0, other).Believed = PeerState.Refusing;
-        }
+            Assert.Equal("1", await cluster.AskAsync(3, "incr a"));
+            for (var other = 1; other < cluster.Nodes.Count; other++)
+            {
+                cluster.Link(0, other).Rule = static _ => Passage.Refuse;
+                cluster.Link(0, other).Believed = PeerState.Refusing;
+            }
 
-        Assert.Equal("[2 1]", await cluster.ExecAsync(3, "incr a", "sadd b x"));
-        Assert.IsType<WriteOutcome.Done>(await cluster[4].UpdateAsync("a", new Update.Add(1)));
-        Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(0, "incr a"));
-        cluster.Heal();
-        Assert.Equal("4", await cluster.AskAsync(3, "incr a"));
-    });
+            Assert.Equal("[2 1]", await cluster.ExecAsync(3, "incr a", "sadd b x"));
+            Assert.IsType<WriteOutcome.Done>(await cluster[4].UpdateAsync("a", new Update.Add(1)));
+            Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(0, "incr a"));
+            cluster.Heal();
+            Assert.Equal("4", await cluster.AskAsync(3, "incr a"));
+        });
 
     [Theory]
     [InlineData(3, Passage.Refuse, 2)]
@@ -251,13 +251,13 @@ public sealed class FailoverTests
 
     [Fact]
     public void A_sender_whose_clock_is_far_behind_gets_its_replies() => LogWorld.Run(LogWorld.Five, async cluster =>
-    {
-        await cluster.AskAsync(4, "rpush list a b");
-        cluster.Nodes[4].Engine.Clock.Judge(static trust => trust with { Limit = TimeSpan.FromHours(1) });
-        cluster.Nodes[4].Clock.Ahead = TimeSpan.FromMinutes(-6);
+        {
+            await cluster.AskAsync(4, "rpush list a b");
+            cluster.Nodes[4].Engine.Clock.Judge(static trust => trust with { Limit = TimeSpan.FromHours(1) });
+            cluster.Nodes[4].Clock.Ahead = TimeSpan.FromMinutes(-6);
 
-        Assert.Equal(["a", "b"], [await cluster.AskAsync(4, "lpop list"), await cluster.AskAsync(4, "lpop list")]);
-    });
+            Assert.Equal(["a", "b"], [await cluster.AskAsync(4, "lpop list"), await cluster.AskAsync(4, "lpop list")]);
+        });
 
     private static void CutOff(TestCluster cluster, Passage passage, params int[] others)
     {

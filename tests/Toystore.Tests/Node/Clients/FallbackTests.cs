@@ -169,17 +169,18 @@ public sealed class FallbackTests
 
     [Fact]
     public void A_key_whose_records_no_disk_takes_fails_alone() => LogWorld.Run(new ClusterShape(Members: 5, N: 5), async cluster =>
-    {
-        var keys = Enumerable.Range(0, 12).Select(index => cluster.KeyWhere(static owners => owners[0] == 0, $"k{index}:")).ToList();
-        cluster.Part(0, 1);
-        cluster.Nodes.ForEach(node =>
-            node.Store.Rule = batch => batch.Changes.ToArray().Any(change => change.Key.Key == keys[3]) ? StoreWrite.Full : StoreWrite.Done
-        );
+        {
+            var keys = Enumerable.Range(0, 12).Select(index => cluster.KeyWhere(static owners => owners[0] == 0, $"k{index}:")).ToList();
+            cluster.Part(0, 1);
+            cluster.Nodes.ForEach(node =>
+                node.Store.Rule = batch =>
+                    batch.Changes.ToArray().Any(change => change.Key.Key == keys[3]) ? StoreWrite.Full : StoreWrite.Done
+            );
 
-        var replies = await Task.WhenAll(keys.Select(key => cluster.AskAsync(0, $"sadd {key} a")));
+            var replies = await Task.WhenAll(keys.Select(key => cluster.AskAsync(0, $"sadd {key} a")));
 
-        Assert.Equal(keys.Select(key => key == keys[3] ? "OOM" : "1"), replies);
-    });
+            Assert.Equal(keys.Select(key => key == keys[3] ? "OOM" : "1"), replies);
+        });
 
     [Theory]
     [InlineData(null, "[secret [a] nil]")]

@@ -32,8 +32,7 @@ public sealed class MergedSlotsTests
     [Theory]
     [InlineData(null)]
     [InlineData(2)]
-    public void A_read_of_the_log_sees_a_put_that_has_ended_without_it(int? w) =>
-        LogWorld.Run(Seven, async cluster =>
+    public void A_read_of_the_log_sees_a_put_that_has_ended_without_it(int? w) => LogWorld.Run(Seven, async cluster =>
         {
             var key = await MergeAsync(cluster, key => cluster.PutAsync(Asked, key, "v", w: w));
             var reading = cluster.ReadAsync(Asked, key);
@@ -44,8 +43,7 @@ public sealed class MergedSlotsTests
         });
 
     [Fact]
-    public void Owners_that_have_died_stop_no_key() =>
-        LogWorld.Run(Seven, async cluster =>
+    public void Owners_that_have_died_stop_no_key() => LogWorld.Run(Seven, async cluster =>
         {
             var key = await MergeAsync(cluster, key => cluster.CallAsync(Asked, $"sadd {key} a"));
             Array.ForEach(Owners, cluster.Crash);
@@ -53,8 +51,7 @@ public sealed class MergedSlotsTests
         });
 
     [Fact]
-    public void Owners_that_cannot_deliver_stop_a_key_for_ten_seconds() =>
-        LogWorld.Run(Seven, async cluster =>
+    public void Owners_that_cannot_deliver_stop_a_key_for_ten_seconds() => LogWorld.Run(Seven, async cluster =>
         {
             var key = await MergeAsync(cluster, key => cluster.CallAsync(Asked, $"sadd {key} a"));
             Assert.Equal("TRYAGAIN", await cluster.CallAsync(Asked, $"scard {key}"));
@@ -63,8 +60,7 @@ public sealed class MergedSlotsTests
         });
 
     [Fact]
-    public void Gathered_gets_wait_only_for_their_own_slots() =>
-        LogWorld.Run(Seven, async cluster =>
+    public void Gathered_gets_wait_only_for_their_own_slots() => LogWorld.Run(Seven, async cluster =>
         {
             var key = await MergeAsync(cluster, key => cluster.CallAsync(Asked, $"set {key} v"));
             var elsewhere = GetAsync("elsewhere");
@@ -84,8 +80,7 @@ public sealed class MergedSlotsTests
         });
 
     [Fact]
-    public void Writes_go_on_while_the_log_is_too_full_for_a_slot_without_enough_owners() =>
-        LogWorld.Run(LogWorld.Five, async cluster =>
+    public void Writes_go_on_while_the_log_is_too_full_for_a_slot_without_enough_owners() => LogWorld.Run(LogWorld.Five, async cluster =>
         {
             var key = cluster.KeyOf(2, 3, 4);
             cluster.Crash(3);

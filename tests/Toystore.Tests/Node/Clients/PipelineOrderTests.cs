@@ -21,7 +21,7 @@ public sealed class PipelineOrderTests
             cluster.Link(4, 0).Hold();
             var pipeline = SendAsync(cluster, 4, $"incr {data}", $"del {mutex}");
             await cluster.PassAsync(100);
-        Assert.Equal("held", await cluster.AskAsync(2, $"get {mutex}"));
+            Assert.Equal("held", await cluster.AskAsync(2, $"get {mutex}"));
             cluster.Link(4, 0).Release();
             Assert.Equal("1 1", await pipeline);
         });
@@ -54,8 +54,7 @@ public sealed class PipelineOrderTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_slot_with_one_owner_left_stops_nothing(bool spansSlots) =>
-        LogWorld.Run(Five, async cluster =>
+    public void A_slot_with_one_owner_left_stops_nothing(bool spansSlots) => LogWorld.Run(Five, async cluster =>
         {
             var fine = cluster.KeyOf(1, 0, 2);
             var other = cluster.KeyOf(2, 0, 1);

@@ -34,8 +34,7 @@ public sealed class SeveralKeysTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Commands_across_slots_reply_alike_under_both_orders(bool ordersAll) =>
-        TestCluster.Run(ShapeOf(ordersAll), async cluster =>
+    public void Commands_across_slots_reply_alike_under_both_orders(bool ordersAll) => TestCluster.Run(ShapeOf(ordersAll), async cluster =>
         {
             foreach (var (request, reply) in Story)
             {

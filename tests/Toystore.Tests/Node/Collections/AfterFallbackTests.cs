@@ -54,8 +54,7 @@ public sealed partial class AfterFallbackTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_write_that_a_full_owner_has_missed_is_shown_by_every_majority(bool evicts) =>
-        Unpacked.Run(Five, async cluster =>
+    public void A_write_that_a_full_owner_has_missed_is_shown_by_every_majority(bool evicts) => Unpacked.Run(Five, async cluster =>
         {
             var owners = cluster.OwnersOf("{t}");
             await cluster.AskAsync(owners[0], "sadd {t} a");

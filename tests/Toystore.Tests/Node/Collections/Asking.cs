@@ -24,7 +24,7 @@ internal static class Asking
 
     /// <summary>Returns the records of elements in a batch.</summary>
     public static int Elements(this StoreBatch batch) =>
-        batch.Changes.ToArray().Count(static change => ElementKeys.Has(change.Key.Key.Span) );
+        batch.Changes.ToArray().Count(static change => ElementKeys.Has(change.Key.Key.Span));
 
     public static WordList WordsOf(string request) => Words.Of(request.Split(' ')).Kept();
 

@@ -111,10 +111,7 @@ public sealed class FormatTests
     {
         var bytes = JobCodec.Encode([Sample]);
         var batch = JobCodec.DecodeJobs(bytes)!;
-        Assert.Equal(
-            (true, ("k", -5)),
-            ( batch[0].IsTransaction, (batch[0].Watched[0].Key.ToString(), batch[0].Watched[0].Version))
-        );
+        Assert.Equal((true, ("k", -5)), (batch[0].IsTransaction, (batch[0].Watched[0].Key.ToString(), batch[0].Watched[0].Version)));
         Assert.Equal(bytes.ToArray(), JobCodec.Encode(batch).ToArray());
     }
 

@@ -7,8 +7,7 @@ namespace Toystore.Tests.Node.Collections;
 internal static class Unpacked
 {
     /// <summary>Runs a scenario with <see cref="ThreeOwners"/>.</summary>
-    public static void Run(Func<TestCluster, int[], Task> scenario) =>
-        Run(new ClusterShape(), cluster => scenario(cluster, [0, 1, 2]));
+    public static void Run(Func<TestCluster, int[], Task> scenario) => Run(new ClusterShape(), cluster => scenario(cluster, [0, 1, 2]));
 
     /// <summary>Runs a scenario in a cluster of any shape.</summary>
     public static void Run(ClusterShape shape, Func<TestCluster, Task> scenario) => Run(shape, PackingLimits.None, scenario);

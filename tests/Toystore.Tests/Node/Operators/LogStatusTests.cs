@@ -21,17 +21,24 @@ public sealed class LogStatusTests
         });
 
     [Fact]
-    public void A_status_waits_for_the_first_election() => TestCluster.Run(static async cluster =>
+    public void A_status_waits_for_the_first_election() =>
+        TestCluster.Run(static async cluster =>
         {
             Assert.True((await StatusAsync(cluster, 2)).Healthy);
         });
 
     [Fact]
-    public void After_a_takeover_only_the_side_without_a_majority_has_a_problem() => LogWorld.Run(static async cluster =>
+    public void After_a_takeover_only_the_side_without_a_majority_has_a_problem() =>
+        LogWorld.Run(static async cluster =>
         {
             cluster.Isolate(0, Passage.LoseRequest);
             await cluster.PassAsync(3000);
-            var status = await ProblemTests.AssertOneAsync(cluster, ClusterProblem.NoMajority, "2 of its 3 voters, and n1 finds 1", "n2, n3");
+            var status = await ProblemTests.AssertOneAsync(
+                cluster,
+                ClusterProblem.NoMajority,
+                "2 of its 3 voters, and n1 finds 1",
+                "n2, n3"
+            );
             Assert.Null(status.Log!.Leader);
             status = await StatusAsync(cluster, 2);
             Assert.Equal(("n2", null), (status.Log!.Leader, status.Problems));
@@ -43,7 +50,8 @@ public sealed class LogStatusTests
         });
 
     [Fact]
-    public void Voters_that_answer_but_elect_nobody_make_the_cluster_unhealthy() => LogWorld.Run(static async cluster =>
+    public void Voters_that_answer_but_elect_nobody_make_the_cluster_unhealthy() =>
+        LogWorld.Run(static async cluster =>
         {
             cluster.Refuse(static (request, _) => request is PeerRequest.ToVoter);
             await cluster.PassAsync(3000);
@@ -75,7 +83,8 @@ public sealed class LogStatusTests
     }
 
     [Fact]
-    public void A_restarted_member_is_behind_until_it_has_the_records_that_the_log_has_cut() => LogWorld.Run(static async cluster =>
+    public void A_restarted_member_is_behind_until_it_has_the_records_that_the_log_has_cut() =>
+        LogWorld.Run(static async cluster =>
         {
             Assert.Null(await BehindAsync());
             await cluster.StopAsync(2);
@@ -97,7 +106,8 @@ public sealed class LogStatusTests
         });
 
     [Fact]
-    public void A_member_is_behind_while_it_has_a_write_that_the_log_lacks() => LogWorld.Run(static async cluster =>
+    public void A_member_is_behind_while_it_has_a_write_that_the_log_lacks() =>
+        LogWorld.Run(static async cluster =>
         {
             cluster.Refuse(static (request, _) => request is PeerRequest.RunBatch or PeerRequest.Store);
             await cluster.PutAsync(2, "k", "v", w: 1);

@@ -20,19 +20,16 @@ public sealed class FollowerTests
     [InlineData(3)]
     [InlineData(1)]
     public void A_plain_write_reaches_each_owner_in_the_other_region_promptly_and_once(int inWest) =>
-        Distant.Run(
-            new RegionPlan(3, inWest),
-            async cluster =>
-            {
-                await cluster.PutAsync(3, "local/a", "1");
-                await cluster.PutAsync(3, "local/b", "2"); // reuses the buffers of the first
-                await cluster.PassAsync(Promptly);
-                Assert.Equal("1 1 1", await cluster.CopiesInAsync("east", "local/a"));
-                Assert.Equal("2 2 2", await cluster.CopiesInAsync("east", "local/b"));
-                await cluster.PassAsync(5000);
-                Assert.Equal([2, 2, 2], Batches(cluster).Select(batch => batch.Each.Length));
-            }
-        );
+        Distant.Run(new RegionPlan(3, inWest), async cluster =>
+        {
+            await cluster.PutAsync(3, "local/a", "1");
+            await cluster.PutAsync(3, "local/b", "2"); // reuses the buffers of the first
+            await cluster.PassAsync(Promptly);
+            Assert.Equal("1 1 1", await cluster.CopiesInAsync("east", "local/a"));
+            Assert.Equal("2 2 2", await cluster.CopiesInAsync("east", "local/b"));
+            await cluster.PassAsync(5000);
+            Assert.Equal([2, 2, 2], Batches(cluster).Select(batch => batch.Each.Length));
+        });
 
     [Theory]
     [InlineData(3)]

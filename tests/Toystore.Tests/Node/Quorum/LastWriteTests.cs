@@ -192,8 +192,7 @@ public sealed class LastWriteTests
     [Theory]
     [InlineData(2)]
     [InlineData(1)]
-    public void A_slow_write_that_was_read_and_overwritten_does_not_come_back(int r) =>
-        Dynamo.Run(new ClusterShape(R: r), async cluster =>
+    public void A_slow_write_that_was_read_and_overwritten_does_not_come_back(int r) => Dynamo.Run(new ClusterShape(R: r), async cluster =>
         {
             await cluster.PutAsync(0, "lww:k", "0");
             SlowStores(cluster.Link(0, 1), there: 0, back: 400);

@@ -270,8 +270,7 @@ public sealed class ReadWriteTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void A_cluster_of_one_or_two_members_reads_and_writes(int members) =>
-        TestCluster.Run(new ClusterShape(members), async cluster =>
+    public void A_cluster_of_one_or_two_members_reads_and_writes(int members) => TestCluster.Run(new ClusterShape(members), async cluster =>
         {
             for (var node = 0; node < members; node++)
             {
@@ -283,8 +282,7 @@ public sealed class ReadWriteTests
         });
 
     [Fact]
-    public void One_of_two_members_can_answer_alone_only_with_a_smaller_quorum() =>
-        TestCluster.Run(new ClusterShape(2), async cluster =>
+    public void One_of_two_members_can_answer_alone_only_with_a_smaller_quorum() => TestCluster.Run(new ClusterShape(2), async cluster =>
         {
             await cluster.PutAsync(0, "k", "a");
             cluster.Crash(1);

@@ -43,8 +43,7 @@ public sealed class ReplaceTests
 
     // The retry's coordinator has read the sibling, but has not replaced it.
     [Fact]
-    public void The_context_returned_by_a_retry_does_not_cover_siblings() =>
-        Dynamo.Run(new ClusterShape(W: 1), async cluster =>
+    public void The_context_returned_by_a_retry_does_not_cover_siblings() => Dynamo.Run(new ClusterShape(W: 1), async cluster =>
         {
             var same = new WriteOptions { RequestId = new Guid("00000000-0000-0000-0000-000000000007") };
             cluster.Isolate(0);
@@ -59,8 +58,7 @@ public sealed class ReplaceTests
         });
 
     [Fact]
-    public void A_retry_through_another_owner_does_not_replace_newer_siblings() =>
-        Dynamo.Run(new ClusterShape(W: 1), async cluster =>
+    public void A_retry_through_another_owner_does_not_replace_newer_siblings() => Dynamo.Run(new ClusterShape(W: 1), async cluster =>
         {
             var same = new WriteOptions { RequestId = new Guid("00000000-0000-0000-0000-000000000007") };
             cluster.Isolate(0);
@@ -165,10 +163,8 @@ public sealed class ReplaceTests
         Dynamo.Run(async cluster =>
         {
             await cluster.PutAsync(0, Key, "before");
-            cluster.Link(0, 1).Rule = static request =>
-                request is PeerRequest.Store ? Passage.LoseRequest : Passage.Deliver;
-            cluster.Link(0, 2).Rule = static request =>
-                request is PeerRequest.Store ? Passage.LoseReply : Passage.Deliver;
+            cluster.Link(0, 1).Rule = static request => request is PeerRequest.Store ? Passage.LoseRequest : Passage.Deliver;
+            cluster.Link(0, 2).Rule = static request => request is PeerRequest.Store ? Passage.LoseReply : Passage.Deliver;
             var options = new WriteOptions
             {
                 RequestId = Guid.NewGuid(),
@@ -189,8 +185,7 @@ public sealed class ReplaceTests
 
     // The other owners hold another value, and one of them says so with a digest before it is known that the last one does not answer.
     [Fact]
-    public void The_value_of_one_owner_is_replaced_even_if_another_is_unreachable() =>
-        Dynamo.Run(new ClusterShape(W: 1), async cluster =>
+    public void The_value_of_one_owner_is_replaced_even_if_another_is_unreachable() => Dynamo.Run(new ClusterShape(W: 1), async cluster =>
         {
             await cluster.PutAsync(0, Key, "old", w: 3);
             cluster.Isolate(0);
@@ -275,8 +270,7 @@ public sealed class ReplaceTests
 
     // All three owners are needed. One sends a digest that differs, and then the other turns out to be away.
     [Fact]
-    public void A_delete_is_done_if_the_container_behind_a_digest_comes_later() =>
-        Dynamo.Run(new ClusterShape(W: 1), async cluster =>
+    public void A_delete_is_done_if_the_container_behind_a_digest_comes_later() => Dynamo.Run(new ClusterShape(W: 1), async cluster =>
         {
             await MissAsync(cluster, "old");
             cluster.Link(0, 2).Rule = static _ => Passage.LoseRequest;

@@ -95,8 +95,7 @@ public sealed class WriteOutcomeTests
         });
 
     [Fact]
-    public void A_SET_that_the_only_disk_fails_to_write_is_unknown() =>
-        TestCluster.Run(new ClusterShape(1), async cluster =>
+    public void A_SET_that_the_only_disk_fails_to_write_is_unknown() => TestCluster.Run(new ClusterShape(1), async cluster =>
         {
             Assert.Equal("OK", await cluster.CallAsync(0, "set k 1"));
             cluster.Nodes[0].Store.Rule = static _ => StoreWrite.Failed;
@@ -144,8 +143,7 @@ public sealed class WriteOutcomeTests
         });
 
     [Fact]
-    public void A_write_is_refused_with_the_reason_when_all_disks_are_full() =>
-        TestCluster.Run(new ClusterShape(5), async cluster =>
+    public void A_write_is_refused_with_the_reason_when_all_disks_are_full() => TestCluster.Run(new ClusterShape(5), async cluster =>
         {
             for (var node = 0; node < 5; node++)
             {
@@ -216,8 +214,7 @@ public sealed class WriteOutcomeTests
         });
 
     [Fact]
-    public void A_forwarded_write_whose_coordinator_refuses_is_taken_by_another() =>
-        Dynamo.Run(new ClusterShape(5), async cluster =>
+    public void A_forwarded_write_whose_coordinator_refuses_is_taken_by_another() => Dynamo.Run(new ClusterShape(5), async cluster =>
         {
             var key = cluster.KeyWhere(owners => !owners.Contains(0));
             var owners = cluster.OwnersOf(key);

@@ -145,9 +145,7 @@ public sealed class AllOrNothingTests
     }
 
     private static void Run(Func<TestCluster, Key, Key, Task> scenario) =>
-        LogWorld.Run(LogWorld.Five with { Members = 7 }, cluster =>
-            scenario(cluster, cluster.KeyOf(1, 2, 3), cluster.KeyOf(4, 5, 6))
-        );
+        LogWorld.Run(LogWorld.Five with { Members = 7 }, cluster => scenario(cluster, cluster.KeyOf(1, 2, 3), cluster.KeyOf(4, 5, 6)));
 
     private enum CrashPoint
     {

@@ -139,14 +139,14 @@ public sealed class BadDiskTests
     [InlineData(3)]
     [InlineData(5)]
     public void The_leader_stays_while_all_disks_are_slow(int members) => LogWorld.Run(new ClusterShape(members), async cluster =>
-    {
-        var leader = cluster.Nodes[0].Engine.Log!.Leader;
-        _ = Enumerable.Range(0, members).Select(node => new SlowDisk(cluster, node) { SyncMs = 300 }).ToList();
+        {
+            var leader = cluster.Nodes[0].Engine.Log!.Leader;
+            _ = Enumerable.Range(0, members).Select(node => new SlowDisk(cluster, node) { SyncMs = 300 }).ToList();
 
-        await LongestWaitAsync(cluster, count: 20);
+            await LongestWaitAsync(cluster, count: 20);
 
-        Assert.Equal(leader, cluster.Nodes[0].Engine.Log!.Leader);
-    });
+            Assert.Equal(leader, cluster.Nodes[0].Engine.Log!.Leader);
+        });
 
     // Node 2 runs a script 20 times a second. Returns milliseconds.
     private static async Task<double> LongestWaitAsync(TestCluster cluster, int count)

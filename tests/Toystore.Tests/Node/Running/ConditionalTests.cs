@@ -100,8 +100,8 @@ public sealed class ConditionalTests
         {
             cluster.Crash(0);
 
-        Assert.IsType<WriteOutcome.Done>(await cluster[3].PutAsync("k", TestCluster.Value("v"), IfAbsent));
-        Assert.IsType<WriteOutcome.PreconditionFailed>(await cluster[3].PutAsync("k", TestCluster.Value("w"), IfAbsent));
+            Assert.IsType<WriteOutcome.Done>(await cluster[3].PutAsync("k", TestCluster.Value("v"), IfAbsent));
+            Assert.IsType<WriteOutcome.PreconditionFailed>(await cluster[3].PutAsync("k", TestCluster.Value("w"), IfAbsent));
         });
 
     [Theory]

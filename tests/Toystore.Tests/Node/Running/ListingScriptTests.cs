@@ -45,14 +45,14 @@ public sealed class ListingScriptTests
 
             // The key is deleted when the owners have listed it, and their answers are under way.
             cluster.Fabric.Sent.Clear();
-        var script = EvalAsync(cluster, 0, Sum, "{a}");
-        while (!cluster.Fabric.Sent.Exists(static sent => sent.Request is PeerRequest.ScanKeys))
-        {
-            await cluster.PassAsync(1);
-        }
+            var script = EvalAsync(cluster, 0, Sum, "{a}");
+            while (!cluster.Fabric.Sent.Exists(static sent => sent.Request is PeerRequest.ScanKeys))
+            {
+                await cluster.PassAsync(1);
+            }
 
-        await cluster.PassAsync(30);
-        await cluster.AskAsync(0, "del n:{a}1");
+            await cluster.PassAsync(30);
+            await cluster.AskAsync(0, "del n:{a}1");
 
             Assert.Equal("2", await script);
         });
@@ -81,8 +81,8 @@ public sealed class ListingScriptTests
 
             Assert.True(script.IsCompleted);
             var left = await Task.WhenAll(created.Select((_, number) => cluster.AskAsync(1, $"exists group:{number}")));
-        Assert.Equal($"{left.Count(static found => found == "0") + 1}", await script); // a concurrent write may survive
-        Assert.Equal("0", await cluster.AskAsync(1, "exists group:old"));
+            Assert.Equal($"{left.Count(static found => found == "0") + 1}", await script); // a concurrent write may survive
+            Assert.Equal("0", await cluster.AskAsync(1, "exists group:old"));
 
             async Task<string> CreateAsync(int number)
             {

@@ -63,20 +63,18 @@ public sealed class OverloadTests
         string count,
         string left
     ) =>
-        LogWorld.Run(
-            async cluster =>
+        LogWorld.Run(async cluster =>
+        {
+            foreach (var some in Enumerable.Range(0, 12_000).Chunk(1000))
             {
-                foreach (var some in Enumerable.Range(0, 12_000).Chunk(1000))
-                {
-                    await cluster.ExecAsync(0, [.. some.Select(item => add.Replace("#", $"{item}", StringComparison.Ordinal))]);
-                }
-
-                SlowDown(cluster, millisecondsPerRecord: 0.5);
-                
-                Assert.Equal(reply, await cluster.AskAsync(2, change));
-                Assert.Equal(left, await cluster.AskAsync(2, count));
+                await cluster.ExecAsync(0, [.. some.Select(item => add.Replace("#", $"{item}", StringComparison.Ordinal))]);
             }
-        );
+
+            SlowDown(cluster, millisecondsPerRecord: 0.5);
+
+            Assert.Equal(reply, await cluster.AskAsync(2, change));
+            Assert.Equal(left, await cluster.AskAsync(2, count));
+        });
 
     [Fact]
     public void Keys_without_an_owner_hold_up_no_others_and_fail_in_a_few_timeouts() =>
@@ -100,17 +98,17 @@ public sealed class OverloadTests
 
     [Fact]
     public void Blocked_clients_hold_up_no_others() => LogWorld.Run(Three, async cluster =>
-    {
-        var many = Enumerable.Range(0, 200).ToList();
-        var never = new TaskCompletionSource().Task;
-        many.ForEach(key => _ = cluster.Nodes[1].Engine.Commands.WaitAsync(Asking.WordsOf($"blpop list{key} 0"), never).AsTask());
-        await cluster.PassAsync(100);
+        {
+            var many = Enumerable.Range(0, 200).ToList();
+            var never = new TaskCompletionSource().Task;
+            many.ForEach(key => _ = cluster.Nodes[1].Engine.Commands.WaitAsync(Asking.WordsOf($"blpop list{key} 0"), never).AsTask());
+            await cluster.PassAsync(100);
 
-        var others = Task.WhenAll(many.Select(key => cluster.AskAsync(1, $"incr {key}")));
-        await cluster.PassAsync(100);
+            var others = Task.WhenAll(many.Select(key => cluster.AskAsync(1, $"incr {key}")));
+            await cluster.PassAsync(100);
 
-        Assert.True(others.IsCompleted);
-    });
+            Assert.True(others.IsCompleted);
+        });
 
     private static void SlowDown(TestCluster cluster, double millisecondsPerRecord)
     {

@@ -11,18 +11,18 @@ public sealed class UnnamedKeyTests
 {
     [Fact]
     public void A_script_that_is_run_again_for_its_keys_pops_the_same_members() => LogWorld.Run(LogWorld.Five, async cluster =>
-    {
-        const string Pop = "for _, id in ipairs(redis.call('spop', KEYS[1], 10)) do redis.call('incr', ARGV[1] .. id) end return 1";
-        var tag = $"{{{cluster.KeyOf(1, 2, 3)}}}";
-        await cluster.AskAsync(0, $"sadd set {ThreeOwners.Members(3000)}");
-        cluster.Fabric.Sent.Clear();
+        {
+            const string Pop = "for _, id in ipairs(redis.call('spop', KEYS[1], 10)) do redis.call('incr', ARGV[1] .. id) end return 1";
+            var tag = $"{{{cluster.KeyOf(1, 2, 3)}}}";
+            await cluster.AskAsync(0, $"sadd set {ThreeOwners.Members(3000)}");
+            cluster.Fabric.Sent.Clear();
 
-        Assert.Equal("1", await EvalAsync(cluster, Pop, 1, "set", tag));
+            Assert.Equal("1", await EvalAsync(cluster, Pop, 1, "set", tag));
 
-        var requests = cluster.Fabric.Sent.Select(static sent => sent.Request).OfType<PeerRequest.ToOwner>();
-        var loads = requests.Select(static request => OwnerRequest.Decode(request.Message)).OfType<OwnerRequest.Read>();
-        Assert.Equal(10, loads.Sum(static load => load.Records.Count));
-    });
+            var requests = cluster.Fabric.Sent.Select(static sent => sent.Request).OfType<PeerRequest.ToOwner>();
+            var loads = requests.Select(static request => OwnerRequest.Decode(request.Message)).OfType<OwnerRequest.Read>();
+            Assert.Equal(10, loads.Sum(static load => load.Records.Count));
+        });
 
     // Each script learns the name of its second key from its first. The leader owns none of them.
     [Theory]

@@ -12,19 +12,13 @@ internal static class Distant
 {
     /// <summary>Runs a scenario once the nodes have met, without anti-entropy until the cluster is healed.</summary>
     public static void Run(RegionPlan plan, Func<TestCluster, Task> scenario, long hintBytesMax = 1L << 30) =>
-        TestCluster.Run(
-            ClusterShape.Of(plan) with
-            {
-                Set = options => options.HintBytesMax = hintBytesMax,
-            },
-            async cluster =>
-            {
-                await cluster.PassAsync(15_000);
-                cluster.Fabric.Links.Set(Passage.Deliver);
-                cluster.Fabric.Sent.Clear();
-                await scenario(cluster);
-            }
-        );
+        TestCluster.Run(ClusterShape.Of(plan) with { Set = options => options.HintBytesMax = hintBytesMax }, async cluster =>
+        {
+            await cluster.PassAsync(15_000);
+            cluster.Fabric.Links.Set(Passage.Deliver);
+            cluster.Fabric.Sent.Clear();
+            await scenario(cluster);
+        });
 
     /// <summary>Sets the fate of all requests on some links, and refuses those of anti-entropy.</summary>
     public static void Set(this IEnumerable<Link> links, Passage passage)

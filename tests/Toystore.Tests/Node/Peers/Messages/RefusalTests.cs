@@ -44,7 +44,13 @@ public sealed class RefusalTests
 
     [Fact]
     public void An_application_sees_no_code_in_an_outcome() =>
-        Assert.Equal(new WriteOutcome.NotDone(NotDoneReason.Unavailable, "No."), Refusals.Transient("No.") with { Code = RefusalCode.JustLocal });
+        Assert.Equal(
+            new WriteOutcome.NotDone(NotDoneReason.Unavailable, "No."),
+            Refusals.Transient("No.") with
+            {
+                Code = RefusalCode.JustLocal,
+            }
+        );
 
     [Fact]
     public void A_farewell_without_a_code_is_only_a_text_so_that_a_peer_of_any_version_can_read_it() =>
