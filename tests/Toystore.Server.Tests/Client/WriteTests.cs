@@ -175,10 +175,8 @@ public sealed class WriteTests
         using var client = Client(broken.Address, node.Address);
         Assert.IsType<WriteOutcome.Done>(await client.PutAsync("k", Hello, cancellationToken: Token));
         var repeat = node.Asked.Single(static request => request.Method == "POST");
-        Assert.Equal(
-            ("/v1/keys/k?repeat=true", broken.Asked[0].Headers["Toystore-Call"]),
-            (repeat.Target, repeat.Headers["Toystore-Call"])
-        );
+        Assert.Equal("/v1/keys/k?repeat=true", repeat.Target);
+        Assert.Equal(broken.Asked[0].Headers["Toystore-Call"], repeat.Headers["Toystore-Call"]);
     }
 
     [Theory]
