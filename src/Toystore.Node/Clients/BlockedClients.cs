@@ -16,8 +16,8 @@ namespace Toystore.Node.Clients;
 /// client that has left. No change is missed, because a command joins its queues before it first runs, and the queues are woken after each
 /// new version has been read. The poll also holds the place of the key's first pop among those of other nodes (<see cref="KeyWaiters"/>).
 /// </remarks>
-/// <param name="runPoll">Runs a long poll at the leader of a slot.</param>
-/// <param name="hasSilentLeader">Returns true if the leader of a slot is silent, and not yet known to be down.</param>
+/// <param name="runPoll">Runs a long poll at the log's leader.</param>
+/// <param name="hasSilentLeader">Returns true if the log's leader is silent, and not yet known to be down.</param>
 /// <param name="retryPause">The pause after a poll that has failed.</param>
 /// <param name="random">The source of the polls' ids.</param>
 /// <param name="time">The node's clock.</param>

@@ -13,7 +13,8 @@ namespace Toystore.Node.Clients;
 /// operations wait until the owners have delivered. Safe to call from any thread.
 /// </summary>
 /// <remarks>
-/// The leader cannot do this for all nodes: during a partition it runs operations on keys that the other side has written, and cannot know.
+/// An owner <em>delivers</em> by sending the log the versions that it has got from outside it (<see cref="OutsideDelivery"/>).
+/// Each node tracks its own slots, since the leader cannot know which keys the other side of a partition has written.
 /// </remarks>
 internal sealed class MergedSlots(
     LeaderFinder finder,

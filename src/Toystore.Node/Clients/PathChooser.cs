@@ -25,8 +25,8 @@ internal readonly struct PathChooser(ClientState client, FindCommands findComman
     /// <summary>Returns the path of a request.</summary>
     public CommandPath PathOf(StoreCommand command, Words request)
     {
-        // INCR is declared with WritesAnywhere, because a merging counter needs the
-        // path through any owner. Next: CommandChoice returns the command's queued form, which RequestStarter passes to QueueJobAsync.
+        // INCR is declared with WritesAnywhere, because a merging counter needs the path through any owner. An ordinary INCR still goes to
+        // the leader: CommandChoice then returns the command's queued form, which RequestStarter passes to QueueJobAsync.
         if (command.Waits(request))
         {
             return CommandPath.Waiting;

@@ -18,6 +18,9 @@ namespace Toystore.Node.Clients;
 /// There is one rule of order: a client has operations in at most one batch at a time, and the leader runs them as they stand there. All
 /// that the client sends meanwhile goes into a later batch together. An operation that is merged instead, or runs in steps, also keeps
 /// the client's later ones waiting.
+/// <para>
+/// A <em>line</em> has the waiting operations of one client. <em>Merging</em> runs an operation without the log (<see cref="Fallback"/>).
+/// </para>
 /// </remarks>
 internal sealed class Pipeline(
     Sender sender,

@@ -6,7 +6,7 @@ using Toystore.Tasks;
 
 namespace Toystore.Node.Clients;
 
-/// <content>Writes through any owner. They become operations if their key has a collection.</content>
+/// <content>Quorum writes, which any owner coordinates. They become jobs for the leader if their key has a collection.</content>
 internal sealed partial class SessionKeys
 {
     /// <inheritdoc/>

@@ -68,7 +68,7 @@ internal sealed partial class SessionKeys(
         }
     }
 
-    /// <summary>Runs a job after the client's earlier ones for its slot.</summary>
+    /// <summary>Runs a job after the client's earlier ones.</summary>
     public ValueTask<Reply> RunAsync(Job job, bool isRequest = true)
     {
         job.Client = RunsSteps ? null : client;

@@ -7,6 +7,9 @@ namespace Toystore.Node.Logs;
 /// Cuts an entry into pieces that fit into messages, and joins them again. A byte before each piece says whether another follows, so an
 /// entry whose leader was deposed in the middle of it is dropped whole.
 /// </summary>
+/// <remarks>
+/// Each piece is one <see cref="LogEntry"/> of the voter, and has its own index. A <see cref="LogPiece"/> is a range of such entries.
+/// </remarks>
 internal static class EntryPieces
 {
     private const int PieceBytesMax = 1 << 20;
@@ -37,7 +40,7 @@ internal static class EntryPieces
                 continue;
             }
 
-            // Each term begins with an empty entry.
+            // Each term begins with an empty entry, which discards the pieces of an unfinished one.
             if (!piece.IsEmpty)
             {
                 yield return (first, begun.WrittenCount == 0 ? piece[1..] : (byte[])[.. begun.WrittenSpan, .. piece.Span[1..]]);

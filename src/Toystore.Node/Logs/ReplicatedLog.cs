@@ -24,7 +24,8 @@ namespace Toystore.Node.Logs;
 /// </summary>
 /// <remarks>
 /// The loop owns the voter and, while this node leads, the <see cref="ITenure"/>. Other threads reach both through <see cref="Post"/> or
-/// <see cref="Turn"/>, so neither needs a lock.
+/// <see cref="Turn"/>, so neither needs a lock. One iteration of the loop is a <em>turn</em>: it runs the posted actions, calls
+/// <see cref="ITenure.Work"/>, sends the voter's messages, and begins the next write to the disk.
 /// </remarks>
 internal sealed class ReplicatedLog(
     CurrentCluster cluster,

@@ -14,12 +14,14 @@ namespace Toystore.Node.Running;
 /// <param name="Sender">The random id of a sender, which has one batch under way at a time.</param>
 /// <param name="Number">The number of the batch. It ends all earlier batches of the sender.</param>
 /// <param name="Term">The only term in which the try may run.</param>
-/// <param name="Known">A length of the log that was committed before any open try of the batch was sent.</param>
+/// <param name="Known">
+/// A commit index from before any try that may have run. A leader without a receipt compares it with <see cref="Receipts.Horizon"/>.
+/// </param>
 /// <param name="IsAlone">True for the operations of one client, which may wait as long as they need.</param>
 /// <param name="Spare">The last part of the call's time, in which no operation may begin any more.</param>
 internal readonly record struct BatchTry(ulong Sender, long Number, Term Term, long Known, bool IsAlone, TimeSpan Spare)
 {
-    /// <summary>The number of timeouts that a batch alone may take, for a long script or a large collection to load.</summary>
+    /// <summary>The time limit of a batch that is sent alone, in request timeouts. It allows for a long script or a large load.</summary>
     public const int TimeoutsMax = 30;
 
     /// <summary>Reads what <see cref="Write"/> has written.</summary>

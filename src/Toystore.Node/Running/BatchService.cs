@@ -63,6 +63,7 @@ internal sealed class BatchService(
                 : BatchAnswer.Interrupted.Instance;
         }
 
+        // PeerService on the other node passes this request to AnswerAsync.
         var digests = mayUseDigests ? _scripts.Choose(new NodeId(named.Term.Nonce), jobs) : null;
         var encoded = jobs.Length == 0 ? default : JobCodec.Encode(jobs, digests);
         var bytes = new ArrayBufferWriter<byte>(encoded.Length + 96);

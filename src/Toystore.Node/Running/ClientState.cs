@@ -3,7 +3,7 @@ using Toystore.Commands;
 namespace Toystore.Node.Running;
 
 /// <summary>
-/// The state of a Redis client that affects how its requests are routed. The client's jobs for one slot keep their order.
+/// The state of a Redis client that affects how its requests are routed. The client's jobs keep their order.
 /// </summary>
 internal class ClientState
 {

@@ -13,10 +13,10 @@ internal enum EntryItem : byte
     /// <summary>A key and a container.</summary>
     Effect = 1,
 
-    /// <summary>The same, with <see cref="Running.Effect.IsNewElement"/>.</summary>
+    /// <summary>A key and a container, with <see cref="Running.Effect.IsNewElement"/>.</summary>
     NewElement = 2,
 
-    /// <summary>A slot, the number of its records, and the index of their first effect.</summary>
+    /// <summary>A slot, the number of this seal (see <see cref="Backlog"/>), and the index of the entry with its first effect.</summary>
     Seal = 3,
 
     /// <summary>A sender, the number of its batch, <see cref="BatchReceipt.End"/>, and some replies.</summary>

@@ -38,7 +38,7 @@ internal sealed class HotKey(Key key)
     /// <summary>The error of the last load, while it is <see cref="HotKeyState.Failed"/>.</summary>
     public Reply? Failure { get; set; }
 
-    /// <summary>The number of the slot's records with the key's last effect; 0 if it has had none since it was loaded.</summary>
+    /// <summary>The number of the slot's seal that has the key's last effect; 0 if it has had none since it was loaded.</summary>
     public long Number { get; set; }
 
     /// <summary>The index of the entry with that effect.</summary>

@@ -7,7 +7,10 @@ using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Running;
 
-/// <summary>One command, or the commands of a transaction, which the leader runs without interruption.</summary>
+/// <summary>
+/// An <em>operation</em>: one command, or the commands of a transaction, which the leader runs without interruption. It is unrelated to
+/// the jobs of a work queue.
+/// </summary>
 /// <param name="Commands">The commands, each of <see cref="StoreCommands"/> and with a valid number of words.</param>
 internal sealed record Job(IReadOnlyList<WordList> Commands)
 {

@@ -19,7 +19,7 @@ internal readonly struct JobOutcome
     /// <summary>The outcome of a job that takes too long for a thread that serves sockets.</summary>
     public static JobOutcome NeedsThread => new(JobOutcomeKind.NeedsThread, null);
 
-    /// <summary>The outcome of a step after which nothing keeps the job from running.</summary>
+    /// <summary>The outcome of a long run that has stopped to sort a collection. The job can run again at once.</summary>
     public static JobOutcome Runnable => new(JobOutcomeKind.Runnable, null);
 
     /// <summary>The kind of result.</summary>

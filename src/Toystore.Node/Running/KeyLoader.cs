@@ -37,7 +37,7 @@ internal sealed class KeyLoader(
         "The key's last write waits for disks that take no writes; nothing was done. See `toystore status`."
     );
 
-    private readonly Dictionary<ulong, List<HotKey>> _wanted = []; // by their owners
+    private readonly Dictionary<ulong, List<HotKey>> _wanted = []; // by lane: a hash of the slot's owners
     private readonly List<HotKey> _failed = [];
 
     /// <summary>True if an operation can use a key now. Otherwise begins to load it, unless it is under way or has just failed.</summary>
@@ -111,6 +111,7 @@ internal sealed class KeyLoader(
 
     private async Unawaited LoadRecordsAsync(List<HotKey> group)
     {
+        // A copy with versions from outside the log is dropped if the stamp changes during the read (see Stamp). Its key is loaded again.
         var asked = stamp.Value;
         var wanted = group.ConvertAll(hot => new WantedRecord(hot.Key, keys.NeededIn(hot.Slot)));
         var (copies, failure) = await owners.ReadAsync(wanted, LoadBytesMax);

@@ -12,7 +12,7 @@ internal sealed class NameLoader(ReplicatedLog log, KnownNames names, HotKeys ke
 {
     private const int SlotsAtOnce = 64;
 
-    private readonly Dictionary<ulong, HashSet<Slot>> _wanted = []; // by their owners
+    private readonly Dictionary<ulong, HashSet<Slot>> _wanted = []; // by lane: a hash of the slot's owners
     private ClusterSnapshot? _followed;
     private bool _isAsking;
 

@@ -13,7 +13,10 @@ using Toystore.Storage;
 namespace Toystore.Node.Running;
 
 /// <summary>This node's copies as the log's leader uses them. Safe to call from any thread.</summary>
-/// <remarks>Only committed records come here, so it does not matter whether their sender still leads.</remarks>
+/// <remarks>
+/// Only committed records come here, so it does not matter whether their sender still leads. A read names the position that it needs
+/// (<see cref="Positions"/>). A loss of data resets positions, so a read is discarded if <see cref="Positions.Losses"/> changes during it.
+/// </remarks>
 internal sealed class Owner(
     CurrentCluster cluster,
     IStore store,

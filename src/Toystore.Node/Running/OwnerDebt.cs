@@ -7,12 +7,12 @@ namespace Toystore.Node.Running;
 
 /// <summary>Measures the committed records that one owner lacks, also those that the log has cut since. Only operators need that.</summary>
 /// <remarks>
-/// Records have no time of their own. So it sets a <em>goal</em>, the end of the committed records, and the next one when the owner has
-/// reached that. The age of what is owed is that of the last goal that was reached, which is never too low within a term.
+/// Records have no timestamps, so their age is estimated. A <em>goal</em> marks the end of the committed records at some moment, and the
+/// next goal is set when the owner has reached it. The reported age is that of the last goal reached, and is never too low within a term.
 /// </remarks>
 internal sealed class OwnerDebt(NodeId owner, Backlog backlog, TimeProvider time)
 {
-    private long _countedUpTo; // a place in the backlog
+    private long _countedUpTo; // a place in the backlog: the weight of all records sealed before it (SealedPart.Start)
     private long _records; // of the owner before that place
     private Goal? _goal = new(0, 0, time.GetTimestamp()); // a new leader knows nothing of the owner
     private volatile Goal? _reached = new(0, 0, time.GetTimestamp()); // null while nothing is owed

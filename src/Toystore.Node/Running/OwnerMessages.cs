@@ -14,7 +14,7 @@ using Toystore.Storage;
 
 namespace Toystore.Node.Running;
 
-/// <summary>A record to load, and the position that an owner needs to answer for it.</summary>
+/// <summary>A record to load, and the position that an owner needs to answer for it (see <see cref="Node.Copies.Positions"/>).</summary>
 internal readonly record struct WantedRecord(Key Key, long Needed);
 
 /// <summary>A slot whose keys are to be listed, and the position that an owner needs for that.</summary>
@@ -151,7 +151,7 @@ internal abstract record OwnerRequest
         public static readonly Deliver Instance = new();
     }
 
-    /// <summary>Asks for the votes that the ballots have left, after a record.</summary>
+    /// <summary>Asks for the next page of the votes that a release without the log has stored (<see cref="OldVotes"/>).</summary>
     public sealed record ReadVotes(StoreKey? After) : OwnerRequest;
 }
 
@@ -294,7 +294,7 @@ internal abstract record OwnerAnswer
     /// <param name="IsDone">True if they are synced.</param>
     /// <param name="IsFull">True if the disk has only its reserve left.</param>
     /// <param name="Life">A number that changes whenever the owner restarts or loses positions, and so needs all records again.</param>
-    /// <param name="HasGaps">See <see cref="Positions.HasGaps"/>.</param>
+    /// <param name="HasGaps">See <see cref="Node.Copies.Positions.HasGaps"/>.</param>
     public sealed record Stored(bool IsDone, bool IsFull, ulong Life, bool HasGaps) : OwnerAnswer;
 
     /// <summary>The positions that the owner's disk has.</summary>
@@ -312,7 +312,7 @@ internal abstract record OwnerAnswer
     /// <summary>The slots in which the log may still lack a version that the owner had when it was asked.</summary>
     public sealed record Undelivered(SlotSet Slots) : OwnerAnswer;
 
-    /// <summary>A page of the votes that the ballots have left.</summary>
+    /// <summary>A page of the votes that a release without the log has stored.</summary>
     /// <param name="Each">The votes.</param>
     /// <param name="Vouched">The slots of which the owner has lost nothing.</param>
     /// <param name="Next">The record after which to go on; null at the end.</param>

@@ -9,9 +9,11 @@ using Toystore.Storage;
 
 namespace Toystore.Node.Running;
 
-/// <summary>A slot's records with one number, or as many of them as suit a message.</summary>
+/// <summary>
+/// The records of one seal of a slot (<see cref="Backlog"/>), or as many of them as fit into a message. A slot's seals are numbered.
+/// </summary>
 /// <param name="Slot">The slot.</param>
-/// <param name="Number">The number. An owner that has stored all parts of all numbers up to it is at that position.</param>
+/// <param name="Number">The number of the seal. An owner that has stored all parts of all numbers up to it is at that position.</param>
 /// <param name="Offset">The number of parts before this one.</param>
 /// <param name="IsLast">True if no part follows.</param>
 /// <param name="Count">The number of records.</param>

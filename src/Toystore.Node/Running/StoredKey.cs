@@ -7,7 +7,7 @@ using Toystore.Node.Quorum;
 
 namespace Toystore.Node.Running;
 
-/// <summary>An open key with what is stored of it.</summary>
+/// <summary>A key that is open in a <see cref="Keyspace"/>, with the record and the element records that it was read from.</summary>
 internal sealed class StoredKey : OpenKey
 {
     private StoredKey(Key key, KeyContent found, KeyReading reading)
@@ -92,7 +92,7 @@ internal sealed class StoredKey : OpenKey
 
 /// <summary>The record of a key, and how it was read.</summary>
 /// <param name="Record">The record.</param>
-/// <param name="Certainty">The nodes that have answered for it.</param>
+/// <param name="Certainty">The strength of the read.</param>
 /// <param name="Transient">The reason why there was no strict quorum, if a retry may get one.</param>
 internal readonly record struct KeyReading(Container Record, Certainty Certainty, WriteOutcome.NotDone? Transient = null);
 

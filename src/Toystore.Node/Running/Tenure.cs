@@ -8,6 +8,11 @@ using Toystore.Node.Runtime;
 namespace Toystore.Node.Running;
 
 /// <summary>This node's work as the log's leader in one term (docs/protocols/writing-behind.md). Its memory ends with the term.</summary>
+/// <remarks>
+/// In one turn of the log's loop, <see cref="Runner"/> runs a write in memory, <see cref="Workspace.Flush"/> adds its effects to the next
+/// entry, and <see cref="EntryWriter.Finish"/> appends that entry. In a later turn, once the entry is committed,
+/// <see cref="EntryWriter.RunConfirmed"/> answers the batch. <see cref="WriteBehind"/> brings the records to their owners later.
+/// </remarks>
 internal sealed class Tenure(
     LogLeader self,
     ReplicatedLog log,

@@ -86,7 +86,10 @@ internal sealed class Workspace
         return isLoaded ? hot : null;
     }
 
-    /// <summary>Logs the changes so far, and closes all keys, so that their records can be read and written directly.</summary>
+    /// <summary>
+    /// Adds the changes so far to the next entry (<see cref="HotKeys.Log"/>), and closes all keys, so that their records can be read and
+    /// written directly. Nothing is written to a disk yet.
+    /// </summary>
     /// <param name="footprint">The footprint of the one operation that has made these changes, if it wants them noted.</param>
     public void Flush(Footprint? footprint = null)
     {

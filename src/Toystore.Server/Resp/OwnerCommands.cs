@@ -7,7 +7,7 @@ using Toystore.Server.Access;
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// The endpoint's side of the commands about keys (<see cref="StoreCommands"/>), most of which run at their slot's leader.
+/// The endpoint's side of the commands about keys (<see cref="StoreCommands"/>), most of which run at the log's leader.
 /// </summary>
 /// <param name="node">The node; null if the endpoint stands in front of another store, which has only strings.</param>
 internal sealed class OwnerCommands(ToystoreNode? node)
