@@ -204,7 +204,14 @@ public sealed class StoredDirectoryTests : IDisposable
         public async Task StartAsync()
         {
             await Task.WhenAll(Nodes.Select(node => node.StartAsync(Cancel)));
-            await RedisServer.UntilAsync("all nodes are up", () => Task.FromResult(Nodes.TrueForAll(node => node.Problem is null)));
+            try
+            {
+                await RedisServer.UntilAsync("all nodes are up", () => Task.FromResult(Nodes.TrueForAll(node => node.Problem is null)));
+            }
+            finally
+            {
+                Nodes.ForEach(static node => TestContext.Current.TestOutputHelper?.WriteLine(node.Problem ?? "up"));
+            }
         }
 
         public async Task ShowAllAsync(List<StoredKey> expected, ReadOptions options)

@@ -178,9 +178,9 @@ public sealed class RedisRightsTests
         await using var admin = await server.ConnectAsync();
         await using var client = server.Resp.Connect(unreadBytesMax: 1024);
         await client.AskAsync($"AUTH u {GuardedServer.Secret}");
-        await client.SendAsync("GETRANGE a 0 -1\r\n");
+        await client.SendAsync("GET a\r\n");
         await client.ArrivalAsync();
-        await client.SendAsync("DEL a\r\n");
+        await client.SendAsync("DEL a\r\n"); // a write waits for a gathered GET
         await Storage.Redis.RedisServer.UntilAsync("the request waits", async () =>
             (await admin.AskAsync("CLIENT LIST")).Contains("cmd=del", StringComparison.Ordinal)
         );
