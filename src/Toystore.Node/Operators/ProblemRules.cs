@@ -44,6 +44,13 @@ internal static class ProblemRules
         var able = status.Members.Where(static member => member.Node is { CannotVote: false }).Select(static member => member.Id);
         var missing = log.Voters.Except(able).ToList();
         var left = log.Voters.Count - missing.Count;
+
+        // A lost region has a remedy of its own, which is not to force the topology.
+        if (left < log.Needed && !missing.Except(UnreachableRegions(status).SelectMany(static region => region.Nodes)).Any())
+        {
+            yield break;
+        }
+
         var effect =
             status.Settings?.GetValueOrDefault("without-majority") == "refuse"
                 ? "Atomic operations and Redis commands are refused."

@@ -217,7 +217,7 @@ public sealed class HintDeliveryTests
             {
                 var missed = new List<(NodeId Target, Slot Slot)>();
                 cluster.Nodes[holder].Engine.Hints.Missed += (target, slot) => missed.Add((target, slot));
-                cluster.Crash(away);
+                await cluster.StopAsync(away);
                 await cluster.PutAsync(cluster.OwnersOf(K)[0], "{key}counted", "v");
                 Assert.IsType<WriteOutcome.Done>(
                     await cluster[cluster.OwnersOf(K)[0]]
