@@ -55,10 +55,21 @@ internal sealed class CommittedEffects
                 case EntryItem.Remaining:
                     _ = RecordPart.Read(ref from);
                     break;
-                default:
+                case EntryItem.Checkpoint:
                     _ = (SlotNumbers.Read(ref from), from.Long());
                     break;
+                case EntryItem.CallReceipt:
+                    _ = (from.U64(), from.U64(), from.Counted());
+                    break;
+                case EntryItem.CallHorizon:
+                    _ = from.U64();
+                    break;
+                default:
+                    from.Require(false);
+                    break;
             }
+
+            Invariant.Require(!from.HasFailed, "the simulator knows the format of every item of an entry");
         }
 
         return effects;
