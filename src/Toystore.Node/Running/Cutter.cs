@@ -25,8 +25,7 @@ internal sealed class Cutter(
     TimeProvider time
 )
 {
-    private const long EarlyAfterBytes = 32 << 20;
-
+    private static readonly long EarlyAfterBytes = MemoryBudgets.OfProcess.LogEntries;
     private static readonly TimeSpan StreamWait = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ReportWait = TimeSpan.FromSeconds(1);
 

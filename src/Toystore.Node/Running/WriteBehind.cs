@@ -13,11 +13,12 @@ namespace Toystore.Node.Running;
 internal sealed class WriteBehind
 {
     private const int SealedWeightOfTurn = 1 << 20;
-    private const long UnsealedBytesMax = 24 << 20; // of entries, which a new leader replays in about a third of a second
     private const long LagMax = 16 << 20;
     private const long RemainingMax = 64 << 20;
     private const int TimeoutsOfPause = 2; // for the owners to store what is left, and to take their snapshots
 
+    // Up to 24 MiB of entries, which a new leader replays in about a third of a second.
+    private static readonly long UnsealedBytesMax = MemoryBudgets.OfProcess.LogEntries * 3 / 4;
     private static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(50); // slots that fall due within it share an entry and a message
     private static readonly TimeSpan WaitForAll = TimeSpan.FromMilliseconds(200);
 

@@ -6,11 +6,13 @@ using Toystore.EndToEnd.Processes;
 namespace Toystore.EndToEnd.Quorum;
 
 /// <summary>
-/// A real nginx with its default retries. Its first upstream passes each request on and loses the answer, like a node that dies after a
+/// A real nginx with its default retries. Its first upstream passes each request on and loses some answers, like a node that dies after a
 /// write. Its second upstream is the same node, directly.
 /// </summary>
 public sealed class ProxyTests : RealProcessTests
 {
+    private int _losses; // the number of answers that are yet to be lost
+
     [Fact]
     public async Task No_write_of_the_client_runs_twice_though_nginx_repeats_a_PUT()
     {
@@ -25,25 +27,37 @@ public sealed class ProxyTests : RealProcessTests
 
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         http.DefaultRequestHeaders.Add("If-None-Match", "*");
+        _losses = 1;
         using var repeated = await http.PutAsync($"http://{address}/v1/keys/put", new StringContent("mine"), Cancel);
         Assert.Equal(HttpStatusCode.PreconditionFailed, repeated.StatusCode);
 
         var absent = new WriteOptions { Precondition = new Precondition.Absent() };
-        Assert.IsType<WriteOutcome.Unknown>(await client.PutAsync("added", new Value("mine"u8.ToArray()), absent, Cancel));
+        Expect.Done(await AfterLossesAsync(() => client.PutAsync("added", new Value("mine"u8.ToArray()), absent, Cancel)));
         Assert.Equal("mine", await direct.GetStringAsync("added", Cancel));
 
-        Assert.IsType<WriteOutcome.Unknown>(await client.UpdateAsync("count", new Update.Add(1), cancellationToken: Cancel));
+        Expect.Done(await AfterLossesAsync(() => client.UpdateAsync("count", new Update.Add(1), cancellationToken: Cancel)));
         Assert.Equal("1", await direct.GetStringAsync("count", Cancel));
 
-        Assert.IsType<WriteOutcome.Unknown>(await client.DeleteAsync("added", new() { Precondition = new Precondition.Present() }, Cancel));
+        var present = new WriteOptions { Precondition = new Precondition.Present() };
+        Expect.Done(await AfterLossesAsync(() => client.DeleteAsync("added", present, Cancel)));
         Assert.Null(await direct.GetStringAsync("added", Cancel));
 
         await direct.CallAsync("SADD", ["set", "a"], Cancel);
+        _losses = 2;
         Assert.IsType<ElementWriteOutcome.Unknown>(await client.RemoveElementsAsync("set", ["a"u8.ToArray()], Cancel));
         Assert.Equal(new CommandOutcome.Number(0), await direct.CallAsync("SCARD", ["set"], Cancel));
     }
 
-    private static async Task LoseAnswersAsync(TcpListener listener, int nodePort)
+    // The client repeats a numbered write until it has its true reply.
+    private async Task<WriteOutcome> AfterLossesAsync(Func<ValueTask<WriteOutcome>> write)
+    {
+        _losses = 2;
+        var outcome = await write();
+        Assert.True(_losses < 0, $"The write was not repeated: {outcome}");
+        return outcome;
+    }
+
+    private async Task LoseAnswersAsync(TcpListener listener, int nodePort)
     {
         while (true)
         {
@@ -56,7 +70,14 @@ public sealed class ProxyTests : RealProcessTests
             using var node = new TcpClient();
             await node.ConnectAsync(IPAddress.Loopback, nodePort, Cancel);
             _ = Task.WhenAny(proxy.GetStream().CopyToAsync(node.GetStream(), Cancel));
-            await node.GetStream().ReadAtLeastAsync(new byte[1], 1, throwOnEndOfStream: false, Cancel);
+            if (Interlocked.Decrement(ref _losses) < 0)
+            {
+                await node.GetStream().CopyToAsync(proxy.GetStream(), Cancel);
+            }
+            else
+            {
+                await node.GetStream().ReadAtLeastAsync(new byte[1], 1, throwOnEndOfStream: false, Cancel);
+            }
         }
     }
 
