@@ -1,6 +1,5 @@
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Core.Placement;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;
 using Toystore.Tasks;
@@ -22,8 +21,8 @@ namespace Toystore.Node.Clients;
 /// <param name="random">The source of the polls' ids.</param>
 /// <param name="time">The node's clock.</param>
 internal sealed class BlockedClients(
-    Func<Slot, Job, ValueTask<Reply>> runPoll,
-    Func<Slot, bool> hasSilentLeader,
+    Func<Job, ValueTask<Reply>> runPoll,
+    Func<bool> hasSilentLeader,
     TimeSpan retryPause,
     NodeRandom random,
     TimeProvider time
@@ -53,7 +52,7 @@ internal sealed class BlockedClients(
         lock (_lock) // so that every queue is in the order of its tickets
         {
             _lastTicket = Math.Max(_lastTicket + 1, time.GetUtcNow().UtcTicks);
-            command = new BlockedCommand(_lastTicket, run, () => keys.Exists(HasSilentLeader), abandoned, time);
+            command = new BlockedCommand(_lastTicket, run, abandoned, time);
             places = keys.ConvertAll(key => Join(key, new QueueKind(job.IsWrite, group, claimsAfterMs), command));
         }
 
@@ -86,8 +85,6 @@ internal sealed class BlockedClients(
         }
     }
 
-    private bool HasSilentLeader(Key key) => hasSilentLeader(Slot.Of(key));
-
     // Requires the lock.
     private Place Join(Key key, QueueKind kind, BlockedCommand command)
     {
@@ -99,7 +96,7 @@ internal sealed class BlockedClients(
 
         if (!watched.Queues.TryGetValue(kind, out var queue))
         {
-            queue = new WaitQueue(kind.Takes, kind == QueueKind.Pops ? watched.Poller : null, () => HasSilentLeader(watched.Key), time);
+            queue = new WaitQueue(kind.Takes, kind == QueueKind.Pops ? watched.Poller : null, hasSilentLeader, time);
             watched.Queues.Add(kind, queue);
         }
 
@@ -205,7 +202,7 @@ internal sealed class BlockedClients(
     private async ValueTask<Reply?> SendPollAsync(WatchedKey watched, long? known, long ticket)
     {
         var request = Words.Of(NodeCommands.Await, watched.Key, known is { } version ? version : "none", watched.Poller, ticket);
-        var poll = runPoll(Slot.Of(watched.Key), new Job([request.Kept()]) { RefusesStale = true }).AsTask();
+        var poll = runPoll(new Job([request.Kept()]) { RefusesStale = true }).AsTask();
 
         // Polling has to outlast any failure. If the failure lasts, the clients meet it when their queues are checked.
         await Task.WhenAny(poll);

@@ -11,13 +11,11 @@ namespace Toystore.Node.Clients;
 /// </summary>
 /// <param name="ticket">See <see cref="PlaceInLine.Ticket"/>.</param>
 /// <param name="run">Runs the command once, with its place if it has waited. A null reply means that it has found nothing.</param>
-/// <param name="hasSilentLeader">Returns true if the leader of any of its keys is silent.</param>
 /// <param name="abandoned">Completes if the client has left, or has to be answered now.</param>
 /// <param name="time">The node's clock.</param>
 internal sealed class BlockedCommand(
     long ticket,
     Func<PlaceInLine?, ValueTask<Reply>> run,
-    Func<bool> hasSilentLeader,
     Task abandoned,
     TimeProvider time
 )
@@ -45,9 +43,6 @@ internal sealed class BlockedCommand(
 
     /// <summary>True if the command has a reply, its time is up, or its client has left.</summary>
     public bool IsOver => _isEnding || Answered.IsCompleted || abandoned.IsCompleted;
-
-    /// <summary>True if the leader of any of the command's keys is silent, so that a run might have an unknown outcome.</summary>
-    public bool HasSilentLeader => hasSilentLeader();
 
     /// <summary>The timestamp of the last run that found nothing.</summary>
     public long FoundNothingAt => Volatile.Read(ref _foundNothingAt);

@@ -1,5 +1,4 @@
 using Toystore.Commands;
-using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Running;

@@ -1,6 +1,5 @@
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Core.Placement;
 using Toystore.Node.Running;
 
 namespace Toystore.Node.Clients;

@@ -3,7 +3,6 @@ using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
-using Toystore.Node.Quorum;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;
 using Toystore.Storage;

@@ -2,8 +2,6 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Toystore.Calls;
 using Toystore.Commands;
-using Toystore.Core.Placement;
-using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Quorum;
 using Toystore.Node.Running;
@@ -80,7 +78,7 @@ internal sealed class Pipeline(
     }
 
     /// <summary>Runs a long poll beside all other operations, since its reply may be held back.</summary>
-    public async ValueTask<Reply> RunBesideAsync(Slot slot, Job job) =>
+    public async ValueTask<Reply> RunBesideAsync(Job job) =>
         await sender.RunAsync([job], BatchKind.Poll, Deadline.After(limits.Timeout, time)) switch
         {
             [var reply] when reply is not Reply.Skipped => reply,
@@ -89,7 +87,7 @@ internal sealed class Pipeline(
         };
 
     /// <summary>True if the leader is silent, and not yet known to be out of reach.</summary>
-    public bool HasSilentLeader(Slot slot) => finder.Route is null && !finder.IsOutOfReach;
+    public bool HasSilentLeader() => finder.Route is null && !finder.IsOutOfReach;
 
     private void Submit(Operation operation)
     {
@@ -232,10 +230,20 @@ internal sealed class Pipeline(
         EnterTraceOf(operations);
         var jobs = operations.Select(static operation => operation.Job).ToArray();
         var deadline = DeadlineOf(jobs, usual: timeouts * limits.TimeoutOf(batch.Bytes) - DeductionFor(operations));
-        var replies =
-            jobs.Length == 0 ? []
-            : merged.HoldUp(jobs) ? await SendAfterDeliveryAsync(jobs, kind, deadline)
-            : await sender.RunAsync(jobs, kind, deadline);
+        Reply[]? replies;
+        try
+        {
+            replies =
+                jobs.Length == 0 ? []
+                : merged.HoldUp(jobs) ? await SendAfterDeliveryAsync(jobs, kind, deadline)
+                : await sender.RunAsync(jobs, kind, deadline);
+        }
+        catch (Exception problem)
+        {
+            Fail(batch, problem);
+            return;
+        }
+
         var isOutOfReach = replies is null && finder.IsOutOfReach;
         var now = time.GetTimestamp();
         List<Operation>? again = null;
@@ -273,6 +281,18 @@ internal sealed class Pipeline(
 
         // If the replies of one client have filled the answer, the others come first in the next batch.
         Resume(again is null ? CollectionsMarshal.AsSpan(batch.Lines) : [.. batch.Lines.OrderBy(static line => line.AnsweredAt)]);
+    }
+
+    // A batch that cannot be sent, for example for lack of memory, must not stop its clients' later operations.
+    private void Fail(OutgoingOperations batch, Exception problem)
+    {
+        foreach (var operation in batch.Operations)
+        {
+            operation.Receiver.End(operation.Number, reply: null, problem);
+            operation.Receiver.Wake();
+        }
+
+        Resume(CollectionsMarshal.AsSpan(batch.Lines));
     }
 
     // The caller may go on for ever in the context of whichever request has begun it.

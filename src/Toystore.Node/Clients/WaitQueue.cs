@@ -13,7 +13,7 @@ namespace Toystore.Node.Clients;
 /// </remarks>
 /// <param name="takes">True if the commands take the elements that they find.</param>
 /// <param name="poller">The poll that holds their place in the key's line; null unless they are pops.</param>
-/// <param name="hasSilentLeader">Returns true if the leader of the key is silent, and not yet known to be down.</param>
+/// <param name="hasSilentLeader">Returns true if the log's leader is silent, and not yet known to be down.</param>
 /// <param name="time">The node's clock.</param>
 internal sealed class WaitQueue(bool takes, long? poller, Func<bool> hasSilentLeader, TimeProvider time)
 {
@@ -138,7 +138,7 @@ internal sealed class WaitQueue(bool takes, long? poller, Func<bool> hasSilentLe
         {
             Wake();
         }
-        else if (first is not null && IsUncheckedFor(BetweenChecks) && (!first.HasSilentLeader || IsUncheckedFor(SilenceMax)))
+        else if (first is not null && IsUncheckedFor(BetweenChecks) && (!hasSilentLeader() || IsUncheckedFor(SilenceMax)))
         {
             _ = CheckAsync(first);
         }

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Versions;
-using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 
 namespace Toystore.Node.Collections;

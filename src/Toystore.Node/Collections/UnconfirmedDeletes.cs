@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Toystore.Commands;
 using Toystore.Core.Versions;
 
 namespace Toystore.Node.Collections;

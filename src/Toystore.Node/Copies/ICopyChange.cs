@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Core.Versions;
 using Toystore.Node.Runtime;
 using Toystore.Storage;

@@ -7,7 +7,6 @@ using Toystore.Node.Healing;
 using Toystore.Node.Merging;
 using Toystore.Node.Operators;
 using Toystore.Node.Publishing;
-using Toystore.Node.Quorum;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;
 using Toystore.Node.Watching;

@@ -1,9 +1,7 @@
 using System.Runtime.CompilerServices;
-using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Quorum;
 using Toystore.Storage;
 using Toystore.Tasks;
 

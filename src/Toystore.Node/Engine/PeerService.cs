@@ -3,14 +3,12 @@ using Toystore.Core.Clocks;
 using Toystore.Core.Placement;
 using Toystore.Node.Backup;
 using Toystore.Node.Cluster;
-using Toystore.Node.Copies;
 using Toystore.Node.Insight;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
 using Toystore.Node.Watching;
-using Toystore.Storage;
 
 namespace Toystore.Node;
 

@@ -1,6 +1,5 @@
 using Toystore.Core;
 using Toystore.Core.Versions;
-using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Merging;
 

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Toystore.Core;
-using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;

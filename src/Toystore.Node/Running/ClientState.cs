@@ -20,13 +20,6 @@ internal class ClientState
         set => Volatile.Write(ref field, value);
     }
 
-    /// <summary>The number of its jobs that have no reply yet. Only the queue of jobs changes it, and any thread may read it.</summary>
-    public int Jobs
-    {
-        get => Volatile.Read(ref field);
-        set => Volatile.Write(ref field, value);
-    }
-
     /// <summary>Counts a key that a plain read has looked up.</summary>
     public virtual void CountLookup(bool isFound) { }
 

@@ -1,7 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Node.Cluster;
 using Toystore.Node.Logs;
 using Toystore.Node.Runtime;
 using Toystore.Tasks;

@@ -1,7 +1,5 @@
-using System.Diagnostics;
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Running;
 

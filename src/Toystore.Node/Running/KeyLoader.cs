@@ -6,7 +6,6 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Collections;
 using Toystore.Node.Copies;
 using Toystore.Node.Logs;
-using Toystore.Node.Quorum;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Running;

@@ -2,7 +2,6 @@ using System.Runtime.InteropServices;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Logs;
-using Toystore.Node.Quorum;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Running;

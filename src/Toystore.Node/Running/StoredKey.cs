@@ -3,7 +3,6 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Collections;
-using Toystore.Node.Quorum;
 
 namespace Toystore.Node.Running;
 

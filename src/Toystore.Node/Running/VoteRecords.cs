@@ -1,11 +1,9 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Core.Placement;
 using Toystore.Core.Voting;
-using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
 

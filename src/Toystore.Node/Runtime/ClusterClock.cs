@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Core.Clocks;
 
 namespace Toystore.Node.Runtime;

@@ -1,7 +1,5 @@
-using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Core.Placement;
-using Toystore.Core.Versions;
 
 namespace Toystore.Node.Peers.Messages;
 

@@ -1,4 +1,6 @@
+using System.Collections;
 using Toystore.Commands;
+using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Running;
 using Toystore.Tests.Node.Collections;
@@ -110,6 +112,22 @@ public sealed class PipelineOrderTests
             Assert.Equal("1", await cluster.AskAsync(4, $"get {a}"));
         });
 
+    [Fact]
+    public void A_batch_that_cannot_be_sent_fails_and_its_client_goes_on() => LogWorld.Run(Five, async cluster =>
+        {
+            var commands = cluster.Nodes[4].Engine.Commands;
+            var client = new ClientState();
+            var increment = new Job([Asking.WordsOf("incr n")]) { Client = client };
+            for (var failures = 0; failures < 5; failures++)
+            {
+                await Assert.ThrowsAsync<InsufficientMemoryException>(async () =>
+                    await commands.RunAsync(increment with { Foreign = new UnreadableList() })
+                );
+            }
+
+            Assert.Equal("1", Asking.Text(await commands.RunAsync(increment)));
+        });
+
     private static async Task<string> SendAsync(TestCluster cluster, int node, params string[] requests)
     {
         var commands = cluster.Nodes[node].Engine.Commands;
@@ -117,5 +135,16 @@ public sealed class PipelineOrderTests
         return string.Join(' ', (await Task.WhenAll(requests.Select(RunAsync))).Select(Asking.Text));
 
         Task<Reply> RunAsync(string request) => commands.RunAsync(new Job([Asking.WordsOf(request)]) { Client = client }).AsTask();
+    }
+
+    private sealed class UnreadableList : IReadOnlyList<(Key, Reply)>
+    {
+        public int Count => 0;
+
+        public (Key, Reply) this[int index] => throw new InsufficientMemoryException();
+
+        public IEnumerator<(Key, Reply)> GetEnumerator() => throw new InsufficientMemoryException();
+
+        IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
     }
 }
