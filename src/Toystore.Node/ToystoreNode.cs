@@ -248,7 +248,7 @@ public sealed partial class ToystoreNode
     /// <summary>Returns the length of a key's record, in bytes; 0 if it is small, or this node has not read it lately.</summary>
     internal int BytesOf(Key key) => Running?.BytesOf(key) ?? 0;
 
-    /// <inheritdoc cref="Requests.Router.OpenGets"/>
+    /// <inheritdoc cref="Quorum.Router.OpenGets"/>
     internal GatheredGets? OpenGets() => Serving?.OpenGets();
 
     /// <summary>

@@ -30,7 +30,7 @@ internal sealed class HintWindow
 
     /// <summary>
     /// Returns the maximum number of hints in the next page. <paramref name="backlog"/>: the hints that are left for an owner that has been
-    /// away. The largest page tells the owner that it is far behind (<see cref="CatchUp"/>).
+    /// away. The largest page tells the owner that it is far behind.
     /// </summary>
     public int PageHints(long backlog) =>
         IsWide ? HintPace.WidePageHints
