@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
-using Toystore.Storage;
 using Toystore.Tasks;
 
 namespace Toystore.Node;

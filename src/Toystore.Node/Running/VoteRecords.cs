@@ -1,10 +1,8 @@
-using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Core.Placement;
 using Toystore.Core.Voting;
-using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
 
 namespace Toystore.Node.Running;

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Toystore.Commands;
-using Toystore.Node.Clients;
 using Toystore.Node.Running;
 using Toystore.Tasks;
 

@@ -1,5 +1,4 @@
 using Toystore.Commands;
-using Toystore.Core;
 using Toystore.Simulation.Histories;
 using Toystore.Simulation.Oracles;
 using Toystore.Simulation.Redis;

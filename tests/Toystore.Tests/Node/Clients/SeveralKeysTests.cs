@@ -1,5 +1,4 @@
 using Toystore.Core.Placement;
-using Toystore.Node.Clients;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 

@@ -1,5 +1,4 @@
 using Toystore.Commands;
-using Toystore.Core;
 using Toystore.Node.Collections;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
