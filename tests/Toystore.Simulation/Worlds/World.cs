@@ -174,7 +174,8 @@ internal sealed class World : IClusterUnderTest
 
     public BackupPlan? Backups => Shape.Backups;
 
-    public bool AllowsStaleReads => Shape.AllowsStaleReads;
+    // A cluster whose reads ask one owner, and need not meet a write, needs no setting for that.
+    public bool AllowsStaleReads => Shape.AllowsStaleReads || Ring.Topology.Quorums is { Reads: 1, Overlap: false };
 
     public bool HasSlowNodes => Shape.FaultKinds.Contains(FaultKind.Stall);
 
