@@ -194,7 +194,7 @@ public sealed class PublisherTests
             async (cluster, _) =>
             {
                 await cluster.PassAsync(3000);
-                var silent = cluster.Link(cluster.Leader(), cluster.OwnersOf("k")[1..].Max());
+                var silent = cluster.Link(cluster.Leader(), cluster.OwnersOf("k").Skip(1).Max());
                 silent.Rule = static _ => Passage.LoseRequest;
                 var began = cluster.Time.GetTimestamp();
                 Assert.Equal("2", await EvalAsync(cluster, "return redis.call('publish', 'news', 'x')"));
