@@ -62,9 +62,6 @@ internal sealed partial class KnownSlots
     /// <summary>The positions of the copies in the cluster's log, which any loss takes away; null if it has none.</summary>
     public Positions? Positions { get; init; }
 
-    /// <summary>True if this process has founded the cluster, so that its disk can have lost nothing.</summary>
-    public bool HasFounded { get; private set; }
-
     /// <summary>True if this process has found that the whole disk may have lost writes.</summary>
     public bool HasLostAll { get; private set; }
 
@@ -221,7 +218,6 @@ internal sealed partial class KnownSlots
         {
             // Slots that this node has gained since may have been written by their earlier owners.
             all = new SlotSet(_unknown.ToArray().Where(slot => _ring.Topology.BegunOf(slot, _self) == 1));
-            HasFounded = true;
             _refilling.Lacking.ExceptWith(all);
         }
 

@@ -169,7 +169,7 @@ internal sealed class LogParts
 
         var now = _basis.Cluster.Now;
         var hasHadBallots = now.IsInheriting && !hasLost && !_copies.Known.IsNew;
-        return _copies.Known.HasFounded || hasHadBallots || !now.Electorate!.Electors.Contains(now.Self) ? LogWrite.New : LogWrite.Missing;
+        return introductions.HasFounded || hasHadBallots || !now.Electorate!.Electors.Contains(now.Self) ? LogWrite.New : LogWrite.Missing;
     }
 
     private Tenure BeginTenure(Term term, LogPiece stored)

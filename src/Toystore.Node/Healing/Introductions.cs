@@ -57,6 +57,9 @@ internal sealed class Introductions(
         }
     }
 
+    /// <summary>True if this process founds the cluster, so its disk has lost nothing. It is set with <see cref="IsDecided"/>.</summary>
+    public bool HasFounded { get; private set; }
+
     /// <summary>True once another member has remembered more of this disk than the disk itself, and the possible loss is noted.</summary>
     public bool HasFoundOlderDisk { get; private set; }
 
@@ -229,6 +232,7 @@ internal sealed class Introductions(
             }
 
             founds = known.IsNew && !_isRemembered && marks.AreEnoughToFound(_membersWithNewDisks);
+            HasFounded |= founds;
             _isDecided = true;
         }
 

@@ -28,6 +28,9 @@ internal sealed class LogStore(IStore store, TimeProvider time)
     /// <inheritdoc cref="IStore.Writable"/>
     public StoreWrite Writable => store.Writable;
 
+    /// <summary>The reason why this node's store refuses writes, and its remedy; null if it takes them.</summary>
+    public string? Problem => store.Writable == StoreWrite.Done ? null : store.State.Problem;
+
     private static ReadOnlySpan<byte> Prefix => "log/"u8;
 
     /// <summary>True if a record of <see cref="StoreArea.Votes"/> belongs to the log.</summary>

@@ -96,6 +96,9 @@ internal sealed class ReplicatedLog(
     /// <summary>True if so many voters report a disk that takes no entries that nothing can be committed.</summary>
     public bool LacksDisks => (OwnDisk != StoreWrite.Done || !_disks.IsEmpty) && rank.LacksQuorum(ReadinessByDisk) && !rank.LacksQuorum();
 
+    /// <inheritdoc cref="LogStore.Problem"/>
+    public string? DiskProblem => store.Problem;
+
     /// <summary>An awaitable that goes on in the loop, up to the next <c>await</c>.</summary>
     public LoopTurn Turn => new(this);
 

@@ -26,11 +26,6 @@ internal sealed class Runner(
     private static readonly TimeSpan ParkTime = TimeSpan.FromMilliseconds(25);
     private static readonly TimeSpan TurnTime = TimeSpan.FromMilliseconds(20); // the loop also has to send heartbeats
 
-    private static readonly Reply NoDisks = Errors.Of(
-        ErrorCause.ReadOnly,
-        "Too few voting nodes have a disk that takes writes; nothing was done. See `toystore status`."
-    );
-
     private readonly List<Batch> _running = []; // in the order of their arrival
     private readonly HashSet<ClientState> _parkedClients = [];
 
@@ -174,7 +169,8 @@ internal sealed class Runner(
         bool hasChanged;
         if (entries.IsStuck && (job.IsWrite || job.Try is not null || RecordCommands.ChangesLog(job)))
         {
-            reply = NoDisks;
+            var advice = log.DiskProblem ?? "See `toystore status`.";
+            reply = Errors.Of(ErrorCause.ReadOnly, $"Too few voting nodes have a disk that takes writes; nothing was done. {advice}");
             hasChanged = false;
         }
         else if (RecordCommands.Has(job))
