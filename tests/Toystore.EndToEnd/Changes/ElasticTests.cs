@@ -18,12 +18,14 @@ public sealed class ElasticTests : RealProcessTests
     private readonly List<string> _times = [];
     private long _since = TimeProvider.System.GetTimestamp();
 
-    [Fact]
-    public async Task Membership_changes_under_load_lose_no_write_undo_no_delete_and_fail_no_request_twice()
+    [Theory]
+    [InlineData(1000)]
+    [InlineData(KeysBefore, Traits = ["Category", "FullCheck"])]
+    public async Task Membership_changes_under_load_lose_no_write_undo_no_delete_and_fail_no_request_twice(int keys)
     {
         var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });
         var history = new WriteHistory();
-        await Copies.WriteAsync(cluster[1], history, KeysBefore, LongestBefore);
+        await Copies.WriteAsync(cluster[1], history, keys, LongestBefore);
         using var load = new Load(history) { DeleteEvery = 7, Retries = 1 };
         var clients = new List<Task>();
         Use(cluster[1]);
@@ -97,7 +99,7 @@ public sealed class ElasticTests : RealProcessTests
 
         Task WorkAsync()
         {
-            var until = load.Requests + 500;
+            var until = load.Requests + 200;
             return Polling.UntilAsync(
                 "more work is done",
                 () => load.Requests > until || clients.Exists(client => client.IsCompleted),

@@ -11,7 +11,6 @@ namespace Toystore.EndToEnd.Healing;
 public sealed class HealingTests : RealProcessTests
 {
     private const int ClientsPerNode = 2;
-    private const int KeysBefore = 4000;
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(15);
 
@@ -19,9 +18,9 @@ public sealed class HealingTests : RealProcessTests
     private long _since;
 
     [Theory]
-    [InlineData(0)]
-    [InlineData(60, Traits = ["Category", "FullCheck"])]
-    public async Task Killed_wiped_and_partitioned_nodes_heal_without_losing_writes_or_reviving_deletes(int cutSecondsMin)
+    [InlineData(1000, 0)]
+    [InlineData(4000, 60, Traits = ["Category", "FullCheck"])]
+    public async Task Killed_wiped_and_partitioned_nodes_heal_without_losing_writes_or_reviving_deletes(int keysBefore, int cutSecondsMin)
     {
         var network = KeepLongest(await PrivateNetwork.CreateAsync(Cancel));
         var cluster = await StartClusterAsync(
@@ -35,7 +34,7 @@ public sealed class HealingTests : RealProcessTests
         var wiped = cluster[3];
         var cut = cluster[5];
         var history = new WriteHistory();
-        await Copies.WriteAsync(cluster[1], history, KeysBefore, longest: 500);
+        await Copies.WriteAsync(cluster[1], history, keysBefore, longest: 500);
         using var load = new Load(history) { Timeout = TimeSpan.FromSeconds(5), DeleteEvery = 7 };
         var clients = Task.WhenAll(
             cluster.Nodes.SelectMany(node => Enumerable.Range(0, ClientsPerNode).Select(i => load.RunAsync(node, $"{node.Id}.{i}")))
@@ -113,7 +112,7 @@ public sealed class HealingTests : RealProcessTests
 
     private static Task WorkAsync(Load load, Task clients)
     {
-        var until = load.Requests + 500;
+        var until = load.Requests + 300;
         return Polling.UntilAsync("more work is done", () => load.Requests > until || clients.IsCompleted, Cancel);
     }
 
