@@ -33,17 +33,20 @@ public sealed class RedisStoreTests : RealProcessTests
         await Polling.UntilAsync("the node knows its keys again", async () => await GetAsync(again) is ReadOutcome.Found, Cancel);
         Assert.Equal("first", await TextAsync(again));
 
+        // The outcome of a write that finds the failure is unknown, and so is the value of its key.
+        var store = again.Services.GetRequiredService<IToystore>();
         await server.KillAsync();
         await Polling.UntilAsync(
             "the node says what is wrong",
             async () =>
-                await PutAsync(again, "second") is WriteOutcome.NotDone refused
+                await store.PutAsync("probe", new Value("x"u8.ToArray()), null, Cancel) is WriteOutcome.NotDone refused
                 && refused.Detail.Contains(
                     $"The redis-server at 127.0.0.1:{_ports[1]} does not answer: start it",
                     StringComparison.Ordinal
                 ),
             Cancel
         );
+        Assert.IsType<WriteOutcome.NotDone>(await PutAsync(again, "second"));
         Assert.Equal("first", await TextAsync(again));
 
         Keep(await RealRedis.StartAsync(_ports[1], Root, Cancel, Lasting));
