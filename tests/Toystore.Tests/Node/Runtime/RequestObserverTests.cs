@@ -63,7 +63,7 @@ public sealed class RequestObserverTests : IDisposable
             await RunAsync(cluster, "hset h f v");
             await RunAsync(cluster, "lpush h item");
             await cluster.ExecAsync(0, "hget h f");
-            cluster.Isolate(0);
+            cluster.Part(0);
             await RunAsync(cluster, "hincrby h n 1");
             await cluster[0].GetAsync("k");
             Assert.Equal(["hset", "lpush invalid", "exec", "hincrby unavailable", "get unavailable"], _measured.Take());
