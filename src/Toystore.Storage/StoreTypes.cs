@@ -16,7 +16,9 @@ internal enum StoreArea : byte
     /// <summary>The hints for owners that missed a write, ordered by owner before slot.</summary>
     Hints = 2,
 
-    /// <summary>The replicated log, and the votes that 0.9.0 has left. Stores use 3 and 4 for large values and for the names of keys.</summary>
+    /// <summary>
+    /// The replicated log, and the votes that 0.9.0 has left. Stores use 3 and 4 for large values and for the names of keys.
+    /// </summary>
     Votes = 5,
 }
 

@@ -17,4 +17,7 @@ internal enum RefusalCode : byte
 
     /// <summary>A key has a local prefix that the sender has yet to hear of. Nothing has run.</summary>
     JustLocal = 15,
+
+    /// <summary>The only owner of a key does not know its record, which may be damaged. Nothing has run.</summary>
+    NoCopy = 16,
 }

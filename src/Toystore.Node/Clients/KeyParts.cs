@@ -22,7 +22,9 @@ internal static class KeyParts
     public static bool MayFitInHalves(Job job, Reply reply) =>
         reply is Reply.Error { Cause: ErrorCause.TooLarge } or Reply.Error { Code: RefusalCode.JobTooLarge } && CanSplit(job);
 
-    /// <summary>Runs a job that <see cref="CanSplit"/>. <paramref name="groupOf"/> gives each key its part; null to halve the job.</summary>
+    /// <summary>
+    /// Runs a job that <see cref="CanSplit"/>. <paramref name="groupOf"/> gives each key its part; null to halve the job.
+    /// </summary>
     public static async ValueTask<Reply> RunAsync(Job job, ICommandRunner runner, Func<Key, int>? groupOf = null)
     {
         var request = job.Commands[0];

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Toystore.Calls;
 using Toystore.Commands;
+using Toystore.Core;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Quorum;
 using Toystore.Node.Running;
@@ -26,6 +27,7 @@ internal sealed class Pipeline(
     MergedSlots merged,
     Fallback fallback,
     TopologyLearner learner,
+    Func<Key, Deadline, ValueTask<bool>> giveUpAsync,
     NodeLimits limits,
     NodeCounters counters,
     RecentWaits? waits,
@@ -376,6 +378,12 @@ internal sealed class Pipeline(
         var isJustLocal = reply is Reply.Error { Code: RefusalCode.JustLocal };
         var isHalved = KeyParts.MayFitInHalves(job, reply);
 
+        if (reply is Reply.Error { Code: RefusalCode.NoCopy } && job.Overwrites)
+        {
+            operation.Steps = () => RunOverLostKeysAsync(job, reply);
+            return null;
+        }
+
         // Another try of a numbered write may run in the log, so only its client can let it take another way.
         if (job.Try is { } numbered && reply is not Reply.Skipped && !(isJustLocal && RecordCommands.Has(job)))
         {
@@ -427,6 +435,21 @@ internal sealed class Pipeline(
             && !RecordCommands.Has(job)
                 ? await RouteAgain(job with { Client = null })
                 : refusal;
+
+    // A damaged record without another copy would otherwise stop its key for good.
+    private async ValueTask<Reply> RunOverLostKeysAsync(Job job, Reply refusal)
+    {
+        var deadline = job.Deadline ?? Deadline.After(limits.Timeout, time);
+        foreach (var key in job.Keys.ToArray())
+        {
+            if (!await giveUpAsync(key, deadline))
+            {
+                return refusal;
+            }
+        }
+
+        return await RunAsync(job with { Client = null, Deadline = deadline });
+    }
 
     // A half that is still too large is halved again.
     private Func<ValueTask<Reply>> HalvesOf(Job job)

@@ -9,8 +9,8 @@ namespace Toystore.Node.Clients;
 internal delegate CommandRouter? FindCommands(bool writes, out Reply? problem);
 
 /// <summary>
-/// The keys of the cluster as one Redis client uses them, on the paths that <see cref="PathChooser"/> has chosen. Most requests are operations
-/// for the leader. The others read and write single strings, and become operations only if they meet a collection.
+/// The keys of the cluster as one Redis client uses them, on the paths that <see cref="PathChooser"/> has chosen. Most requests are
+/// operations for the leader. The others read and write single strings, and become operations only if they meet a collection.
 /// </summary>
 internal sealed partial class SessionKeys(
     ClientState client,

@@ -38,7 +38,8 @@ internal sealed class Ways(
     QuorumWriteGate gate,
     Reach reach,
     NodeCounters counters,
-    TimerWheel wheel
+    TimerWheel wheel,
+    TimeProvider time
 ) : IWays
 {
     public async ValueTask<ReadOutcome> ReadAsync(
@@ -67,8 +68,8 @@ internal sealed class Ways(
         while (true)
         {
             var stamp = log.Stamp;
-            var reading = asksOwners ? await ReadOwnersAsync(cluster, key, needed, options.Sloppy ?? true, deadline) : default;
-            if (asksOwners && reading.Container is null && !await HasQuorumBehindOwnerAsync(cluster, key, options, reading, deadline))
+            var (reading, hasQuorum) = asksOwners ? await ReadQuorumAsync(cluster, key, needed, options, deadline) : (default, true);
+            if (!hasQuorum)
             {
                 return reading.Failure(needed);
             }
@@ -130,7 +131,8 @@ internal sealed class Ways(
             return options.Try is { IsRepeat: true } ? new WriteOutcome.Invalid(CallTry.NotRepeatable) : await WriteByQuorumAsync(write);
         }
 
-        var reply = await InTimeAsync(RecordCommands.Write(new PeerRequest.CoordinateWrite(key, value, options)), deadline);
+        var operation = RecordCommands.Write(new PeerRequest.CoordinateWrite(key, value, options));
+        var reply = await InTimeAsync(operation with { Overwrites = !options.DependsOnValue }, deadline);
         if (RecordCommands.OutcomeOf(reply) is { } outcome)
         {
             return outcome is WriteOutcome.Done done && options.W > done.Copies ? await AddCopiesAsync(write, done) : outcome;
@@ -164,19 +166,34 @@ internal sealed class Ways(
             _ => null,
         };
 
-    // True if this node's links to some owners are cut, and another owner reaches them. The log then has all that they have acknowledged.
-    private async ValueTask<bool> HasQuorumBehindOwnerAsync(
+    // If this node's links to some owners are cut or hang, another owner may reach them. The log then has all that they have acknowledged.
+    private async ValueTask<(QuorumReading Reading, bool HasQuorum)> ReadQuorumAsync(
         ClusterSnapshot cluster,
         Key key,
+        int needed,
         ReadOptions options,
-        QuorumReading failed,
         Deadline deadline
-    ) =>
-        options.R is null
-        && failed.Transient is null
-        && !cluster.Owns(Slot.Of(key))
-        && !ReliesOnLargeReads(cluster.Ring.QuorumsOf(Slot.Of(key)))
-        && await readRouter.ReadAsync(cluster, key, options with { Sloppy = false }, deadline, default) is not ReadOutcome.Unavailable;
+    )
+    {
+        var slot = Slot.Of(key);
+        var direct = ReadOwnersAsync(cluster, key, needed, options.Sloppy ?? true, deadline).AsTask();
+        if (options.R is null && !cluster.Owns(slot) && !ReliesOnLargeReads(cluster.Ring.QuorumsOf(slot)))
+        {
+            var hasEnded =
+                direct.IsCompleted || await Alarm.EndsBeforeAsync(direct, Deadline.After(deadline.Remaining(time) / 4, time), wheel);
+            if (
+                (!hasEnded || await direct is { Container: null, Transient: null })
+                && await readRouter.ReadAsync(cluster, key, options with { Sloppy = false }, deadline, default)
+                    is not ReadOutcome.Unavailable
+            )
+            {
+                return (default, true);
+            }
+        }
+
+        var reading = await direct;
+        return (reading, reading.Container is not null);
+    }
 
     // A cluster whose reads ask one owner, and need not meet a write, has chosen availability.
     private static bool ReadsAnyCopy(ClusterSnapshot cluster, ReadOptions options) =>
@@ -239,7 +256,7 @@ internal sealed class Ways(
     private async ValueTask<WriteAttempt?> CatchUpAsync(RoutedWrite write)
     {
         var (cluster, slot, key, _, options, deadline) = write;
-        var reply = await InTimeAsync(RecordCommands.ReadToCopy(key), deadline);
+        var reply = await InTimeAsync(RecordCommands.ReadToCopy(key) with { Overwrites = true }, deadline);
         if (reply is not Reply.Bulk(var bytes))
         {
             return reply is Reply.Error { Cause: ErrorCause.Unavailable } && options.Sloppy != false

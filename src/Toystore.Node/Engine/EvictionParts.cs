@@ -1,3 +1,4 @@
+using Toystore.Node.Copies;
 using Toystore.Node.Eviction;
 using Toystore.Node.Watching;
 
@@ -6,7 +7,7 @@ namespace Toystore.Node;
 /// <summary>The parts that keep marked caches within their sizes, wired together.</summary>
 internal sealed class EvictionParts
 {
-    public EvictionParts(NodeBasis basis, RequestParts requests, JobParts jobs, LocalChanges local)
+    public EvictionParts(NodeBasis basis, RequestParts requests, JobParts jobs, LocalChanges local, OutsideVersions outside)
     {
         var parts = requests.Coordination;
         var fields = new ExpiredFields(parts.Replica, local, hash => Caches!.Now?.CacheOf(hash) is not null, () => jobs.Commands);
@@ -23,6 +24,7 @@ internal sealed class EvictionParts
             fields,
             jobs.Commands,
             requests.Router.Ways!,
+            outside,
             basis.Seams.Log
         );
         parts.Replica.Applied += Caches.NoteApplied;

@@ -78,6 +78,7 @@ internal sealed class LogParts
             merged,
             new Fallback(merging, merged, basis.Cluster, basis.Counters),
             parts.Learner,
+            (key, deadline) => parts.Reader.GiveUpAsync(basis.Cluster.Now, key, deadline),
             basis.Limits,
             basis.Counters,
             parts.Waits,
@@ -110,7 +111,8 @@ internal sealed class LogParts
             Gate,
             parts.Reach,
             basis.Counters,
-            basis.Wheel
+            basis.Wheel,
+            seams.Time
         );
     }
 

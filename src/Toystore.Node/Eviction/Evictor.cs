@@ -1,7 +1,9 @@
 using Microsoft.Extensions.Logging;
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
 using Toystore.Node.Quorum;
 using Toystore.Node.Runtime;
 using Toystore.Node.Watching;
@@ -25,6 +27,7 @@ internal sealed class Evictor(
     ExpiredFields fields,
     ICommandRunner commands,
     IWays ways,
+    OutsideVersions outside,
     ILogger logger
 ) : BackgroundLoop
 {
@@ -34,6 +37,8 @@ internal sealed class Evictor(
     private static readonly TimeSpan ShortPause = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan LongPause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(5);
+
+    private static readonly Reply Undelivered = Errors.Of(ErrorCause.Busy, "The leader has yet to hear of the key.");
 
     private readonly CacheScanner _scanner = new(current, store, time, fields.Timers);
     private readonly Dictionary<KeyId, Task<Reply>> _underway = []; // the eviction of a large collection outlasts many surveys
@@ -293,7 +298,14 @@ internal sealed class Evictor(
 
     private async Task<Reply> EvictAsync(Cache cache, Candidate candidate)
     {
+        // The leader does not find a key that was written without it and has yet to be delivered.
+        var isKnownToLog = outside.IsClear(Slot.Of(candidate.Key));
         var reply = await commands.RunAsync(Words.Of(NodeCommands.Evict, candidate.Key));
+        if (reply is Reply.Integer(0) && !isKnownToLog)
+        {
+            reply = Undelivered;
+        }
+
         if (reply is not Reply.Integer(var deleted))
         {
             cache.Index.NoteFailed(candidate, Now);

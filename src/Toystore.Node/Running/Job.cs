@@ -64,6 +64,13 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// <summary>The time after which the job must not begin, if its caller has its own; otherwise null. Not sent.</summary>
     public Deadline? Deadline { get; init; }
 
+    /// <summary>True for a write that does not depend on what its keys hold, or a step of one. Not sent.</summary>
+    public bool Overwrites
+    {
+        get => field || (IsWrite && !IsTransaction && CommandOf(Commands[0]).IsPlainReadOrWrite(Commands[0]));
+        init;
+    }
+
     /// <summary>True if one owner may answer the job without a quorum: a single read, and no script.</summary>
     public bool MayBeStale => !RefusesStale && !IsWrite && !IsAtomic && !IsScriptOrTransaction;
 

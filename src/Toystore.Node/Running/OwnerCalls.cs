@@ -30,6 +30,14 @@ internal sealed class OwnerCalls(
 
     private static readonly Reply TooSlow = Errors.Of(ErrorCause.Busy, "The owners of the key are slow, or catching up; nothing was done.");
 
+    private static readonly Reply NoCopy = Errors.Of(
+        ErrorCause.Busy,
+        "The key's only copy is damaged, or its owner is catching up; nothing was done. See `toystore status`."
+    ) with
+    {
+        Code = RefusalCode.NoCopy,
+    };
+
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(50);
 
@@ -167,6 +175,11 @@ internal sealed class OwnerCalls(
             if (inReach.Count == 0 || (inReach.Count < all.Length && haveAllAnswered && waited > limits.Timeout / 4))
             {
                 return OutOfReach;
+            }
+
+            if (all.Length == 1 && haveAllAnswered && waited > limits.Timeout / 4)
+            {
+                return NoCopy;
             }
 
             if (waited > limits.Timeout)

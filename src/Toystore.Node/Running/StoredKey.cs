@@ -38,7 +38,9 @@ internal sealed class StoredKey : OpenKey
     /// <summary>The packed elements of <see cref="Cached"/> when the key was opened.</summary>
     public PackedOverlay Overlay { get; private init; } = PackedOverlay.None;
 
-    /// <summary>For each element name that has changed, the element that was stored before, or null if it is new. Null if none has.</summary>
+    /// <summary>
+    /// For each element name that has changed, the element that was stored before, or null if it is new. Null if none has.
+    /// </summary>
     public Dictionary<Element, Element?>? Replaced { get; set; }
 
     /// <summary>Returns a key without a collection. It may not exist.</summary>

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Core.Placement;

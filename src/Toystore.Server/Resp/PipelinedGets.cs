@@ -9,8 +9,9 @@ using Toystore.Node.Runtime;
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// <c>GET</c>s that follow each other on a connection, and share one entry of its <see cref="ReplyQueue"/>. They are read when their replies
-/// are next, as a part of <see cref="GatheredGets"/>. So they follow all earlier requests, and no value waits in memory for its turn.
+/// <c>GET</c>s that follow each other on a connection, and share one entry of its <see cref="ReplyQueue"/>. They are read when their
+/// replies are next, as a part of <see cref="GatheredGets"/>. So they follow all earlier requests, and no value waits in memory for its
+/// turn.
 /// </summary>
 internal sealed class PipelinedGets(ToystoreNode node, RequestObserver observer, Command get, RespSession session, TimeProvider time)
 {

@@ -6,8 +6,8 @@ using Toystore.Tests.Storage;
 namespace Toystore.EndToEnd.Quorum;
 
 /// <summary>
-/// Promise 1: an acknowledged write is never lost. Each of five nodes has a file system of its own, which drops all that was not synced when
-/// the power is cut. Quorum writes and operations of the log are under way at that moment.
+/// Promise 1: an acknowledged write is never lost. Each of five nodes has a file system of its own, which drops all that was not synced
+/// when the power is cut. Quorum writes and operations of the log are under way at that moment.
 /// </summary>
 [ManyProcessors]
 public sealed class PowerCutTests : RealProcessTests

@@ -29,8 +29,14 @@ public sealed class OnlyCopyTests : IAsyncLifetime
         await RedisServer.UntilAsync("the node has started", async () =>
             await _node.PutAsync("k", new Value("lost"u8.ToArray()), cancellationToken: Cancel) is WriteOutcome.Done
         );
-        _store.SpoilBlockOf("k");
-        Assert.IsType<ReadOutcome.Unavailable>(await _node.GetAsync("k", cancellationToken: Cancel));
+
+        // The leader answers from its memory until the key has been stored, and has rested.
+        await RedisServer.UntilAsync("the leader has met the damage", async () =>
+        {
+            _store.SpoilBlockOf("k");
+            await Task.Delay(TimeSpan.FromSeconds(1), Cancel);
+            return await _node.GetAsync("k", cancellationToken: Cancel) is ReadOutcome.Unavailable;
+        });
     }
 
     public ValueTask DisposeAsync() => _node.DisposeAsync();

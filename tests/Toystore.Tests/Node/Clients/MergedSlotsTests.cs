@@ -97,7 +97,8 @@ public sealed class MergedSlotsTests
             Assert.Equal("1", await cluster.CallAsync(1, $"sadd {key} b"));
         });
 
-    // Writes a key on the smaller side of a partition, and heals that. Ends when the node is back with the log, which serves its other keys.
+    // Writes a key on the smaller side of a partition, and heals that. Ends when the node is back with the log, which serves its other
+    // keys.
     private static async Task<Key> MergeAsync(TestCluster cluster, Func<Key, Task> writeAsync)
     {
         var key = cluster.KeyWhere(static owners => owners.Contains(0) && Owners.All(owners.Contains), prefix: "lww:key");

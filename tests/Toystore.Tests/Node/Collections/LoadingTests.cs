@@ -69,6 +69,21 @@ public sealed class LoadingTests
             }
         );
 
+    [Theory]
+    [InlineData("set k new", "OK", "new")]
+    [InlineData("del k", "0", "nil")]
+    public void The_only_copy_of_a_key_can_be_replaced_when_it_is_damaged(string write, string reply, string value) =>
+        TestCluster.Run(new ClusterShape(Members: 2, N: 1, R: 1, W: 1), async cluster =>
+        {
+            await cluster.AskAsync(1, "set k old");
+            await cluster.PassAsync(2 * LogWorld.Settling);
+            cluster.Nodes[cluster.OwnersOf("k")[0]].Store.SpoilBlockOf("k");
+            var other = 1 - cluster.OwnersOf("k")[0];
+            Assert.Equal("TRYAGAIN", await cluster.AskAsync(other, "append k more"));
+            Assert.Equal(reply, await cluster.AskAsync(other, write));
+            Assert.Equal(value, await cluster.AskAsync(other, "get k"));
+        });
+
     [Fact]
     public void A_damaged_element_is_read_from_the_other_owners() =>
         Unpacked.Run(

@@ -22,7 +22,7 @@ public sealed class DeadlineTests
 
     [Fact]
     public void A_read_whose_own_disk_hangs_is_answered_by_the_others() =>
-        TestCluster.Run(async cluster =>
+        TestCluster.Run(new ClusterShape { Set = static options => options.Timeout = WaitTimeout }, async cluster =>
         {
             await cluster.PutAsync(0, "k", "v", w: 3);
             cluster.Nodes[0].Store.HoldReads();
@@ -59,14 +59,14 @@ public sealed class DeadlineTests
 
     [Fact]
     public void A_last_write_whose_stores_hang_ends_in_time_as_unknown() =>
-        TestCluster.Run(async cluster =>
+        Dynamo.Run(async cluster =>
         {
             cluster.Nodes.ForEach(node => node.Store.HoldWrites());
             var options = new WriteOptions { W = 3, Timeout = WaitTimeout };
             Assert.IsType<WriteOutcome.Unknown>(await InTimeAsync(cluster, cluster[0].PutAsync("lww:k", TestCluster.Value("v"), options)));
         });
 
-    // Such a write first leaves notices at a majority, and stores nothing without their answers.
+    // Such a write first reads the log, and stores nothing without its answer.
     [Fact]
     public void A_last_write_whose_peers_hang_ends_in_time_as_not_done_and_is_not_done_later() =>
         TestCluster.Run(async cluster =>
