@@ -187,7 +187,7 @@ public sealed class ToystoreDistributedCacheTests
         var all = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var store = new ScriptedToystore { Gate = all.Task };
         var cache = new ToystoreDistributedCache(store, Options.Create(new ToystoreCacheOptions()), TimeProvider.System);
-        ThreadPool.GetMinThreads(out var before, out _);
+        var before = MinThreads();
         var asked = 0;
         await Task.WhenAll(
                 Enumerable
@@ -205,8 +205,15 @@ public sealed class ToystoreDistributedCacheTests
                     )
             )
             .WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
-        ThreadPool.GetMinThreads(out var after, out _);
-        Assert.Equal(before, after);
+
+        // The synchronous callers of other tests raise the minimum too, for a moment.
+        Assert.True(SpinWait.SpinUntil(() => MinThreads() <= before, TimeSpan.FromSeconds(30)));
+
+        static int MinThreads()
+        {
+            ThreadPool.GetMinThreads(out var workers, out _);
+            return workers;
+        }
     }
 
     [Fact]
