@@ -231,7 +231,10 @@ internal sealed class Progress
         }
     }
 
-    /// <summary>Returns the leaving members that nobody needs any more.</summary>
+    /// <summary>
+    /// Returns the leaving members that nobody needs any more. One that still takes part in the log's elections may have the only copies of
+    /// committed entries.
+    /// </summary>
     private HashSet<NodeId> Gone()
     {
         var gone = new HashSet<NodeId>();
@@ -243,6 +246,7 @@ internal sealed class Progress
                 if (
                     member.Phase == MemberPhase.Leaving
                     && !holders.Contains(member.Id)
+                    && _last.Settings.Electorate?.Electors.Contains(member.Id) != true
                     && _facts.Emptied.Contains(member.Id)
                     && _facts.AsOf.Number >= _last.SinceOf(member.Id)
                 )

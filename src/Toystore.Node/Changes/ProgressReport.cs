@@ -75,7 +75,8 @@ internal static class ProgressReport
             (_, true) when gains > 0 => FormattableString.Invariant(
                 $"{id} has to receive {gains} {(gains == 1 ? "copy" : "copies")} but does not answer. Start it; if it will never come back: `toystore cluster remove {id}`."
             ),
-            ("leaving", _) when has == 0 && gives == 0 => $"{id} no longer owns any slots, and leaves once it has delivered its hints.",
+            ("leaving", _) when has == 0 && gives == 0 =>
+                $"{id} no longer owns any slots, and leaves once it has delivered its hints and the log has other voters.",
             _ => null,
         };
 

@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Core.Logs;
 using Toystore.Core.Placement;
 
 namespace Toystore.Tests.Core.Placement;
@@ -249,6 +250,29 @@ public sealed class ProgressTests
         var next = Clusters.Topology(Clusters.Of(4)).After(new TopologyChange.Leave(Moving.Id(4)));
         next = next.Step(next.Nothing() with { Emptied = new HashSet<NodeId> { Moving.Id(4) } })!;
         Assert.Equal(4, next.Members.Length);
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_leaving_voter_drops_out_only_when_the_next_voters_have_the_log(int voters)
+    {
+        var topology = Clusters.Topology(Clusters.Of(4)).FoundedAt(ClusterLevel.Newest);
+        var first = new Electorate(Generation: 1, VoterGroup.MajorityOf([.. Enumerable.Range(1, voters).Select(Moving.Id)]));
+        var next = topology.With(first).After(new TopologyChange.Leave(Moving.Id(1)));
+        while (next.Step(next.AllDone()) is { } after)
+        {
+            next = after;
+        }
+
+        Assert.Equal((4, true), (next.Members.Length, next.IsSettled));
+
+        var second = VoterChoice.Next(first, VoterChoice.Wanted(next, first.Voters.Members));
+        next = next.With(second);
+        Assert.Null(next.Step(next.AllDone()));
+
+        next = next.With(second with { Former = [] });
+        Assert.Equal(MemberExit.Left, next.Step(next.AllDone())!.FormerMember(Moving.Id(1))!.Value.Exit);
     }
 
     [Fact]
