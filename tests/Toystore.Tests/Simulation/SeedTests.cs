@@ -66,7 +66,7 @@ public sealed class SeedTests
 
     [Fact]
     public void A_watcher_may_hear_of_an_expiry_before_the_clock_of_an_owner_reaches_it() =>
-        AssertPasses(27_900_314, reaches: ["expired {b}hash"]);
+        AssertPasses(27_900_358, reaches: ["expired {b}hash"]);
 
     [Fact]
     public void A_watcher_goes_to_another_node_if_the_first_is_stopping() => AssertPasses(27_500_010, reaches: ["Stop n5", "has stopped"]);
