@@ -13,12 +13,7 @@ namespace Toystore.Node.Clients;
 /// <param name="run">Runs the command once, with its place if it has waited. A null reply means that it has found nothing.</param>
 /// <param name="abandoned">Completes if the client has left, or has to be answered now.</param>
 /// <param name="time">The node's clock.</param>
-internal sealed class BlockedCommand(
-    long ticket,
-    Func<PlaceInLine?, ValueTask<Reply>> run,
-    Task abandoned,
-    TimeProvider time
-)
+internal sealed class BlockedCommand(long ticket, Func<PlaceInLine?, ValueTask<Reply>> run, Task abandoned, TimeProvider time)
 {
     private static readonly TimeSpan DelayMax = TimeSpan.FromDays(1); // a client may wait for longer than any timer does
 

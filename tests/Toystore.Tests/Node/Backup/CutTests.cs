@@ -43,7 +43,9 @@ public sealed class CutTests
         BackupWorld.Run(static async world =>
         {
             var query = new SlotQuery([0], SlotDetail.Values, [], null);
-            Assert.False((await Assert.ThrowsAsync<BackupException>(() => world.Node.ReadSlotsAsync(query, CancellationToken.None))).IsTransient);
+            Assert.False(
+                (await Assert.ThrowsAsync<BackupException>(() => world.Node.ReadSlotsAsync(query, CancellationToken.None))).IsTransient
+            );
         });
 
     [Fact]
