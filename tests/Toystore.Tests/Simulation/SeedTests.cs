@@ -48,7 +48,7 @@ public sealed class SeedTests
 
     [Fact]
     public void A_read_with_R_1_that_reaches_no_owner_finds_nothing_and_is_marked_as_stale() =>
-        AssertPasses(1_000_023_507_037, reaches: ["R = 1, stale) shows nothing"], faults: [5, 6]);
+        AssertPasses(4_000_023_507_037, reaches: ["R = 1, stale) shows nothing"], faults: [5, 6]);
 
     [Fact]
     public void A_stale_answer_has_heard_no_owner_if_the_key_has_only_one() =>
