@@ -64,7 +64,7 @@ public sealed class PartitionTests : LocalClusterTests
             Cancel
         );
 
-    private async Task FillAsync(ToystoreHttpClient store)
+    private static async Task FillAsync(ToystoreHttpClient store)
     {
         foreach (var number in Numbers)
         {

@@ -5,7 +5,6 @@ using Toystore.Core.Versions;
 using Toystore.Core.Voting;
 using Toystore.EndToEnd.Processes;
 using Toystore.EndToEnd.Workloads;
-using Toystore.Node.Copies;
 using Toystore.Node.Logs;
 using Toystore.Node.Running;
 using Toystore.Storage;
