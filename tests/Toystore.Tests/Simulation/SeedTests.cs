@@ -161,6 +161,10 @@ public sealed class SeedTests
     public void A_raise_to_the_log_waits_for_a_member_while_another_is_being_refilled() =>
         AssertPasses(105_501_232, reaches: ["has taken over from the ballots"]);
 
+    [Fact]
+    public void A_SET_that_the_log_has_made_is_no_fallback_although_its_node_has_counted_one() =>
+        AssertPasses(35_507_007, reaches: ["is told Done of v827"]);
+
     // Assert.Null would cut the message short.
     private static void AssertPasses(ulong seed, string[] reaches, int[]? faults = null)
     {
