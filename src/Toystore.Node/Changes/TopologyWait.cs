@@ -12,7 +12,7 @@ internal sealed class TopologyWait(ILogger logger)
     private readonly TaskCompletionSource<Topology> _first = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile string? _problem = "The node is starting.";
     private int _waits;
-    private string? _logged;
+    private readonly HashSet<string> _logged = []; // at most a few for each member
 
     /// <summary>Completes with the first topology that this node may use.</summary>
     public Task<Topology> First => _first.Task;
@@ -28,9 +28,8 @@ internal sealed class TopologyWait(ILogger logger)
     {
         _problem = problem;
         _waits++;
-        if (_waits > WaitsBeforeWarning && _logged != problem)
+        if (_waits > WaitsBeforeWarning && _logged.Add(problem))
         {
-            _logged = problem;
             logger.Waits(problem);
         }
     }

@@ -21,6 +21,9 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
     private const int RecordsMax = 200_000;
     private const int RescansAtOnce = 64;
 
+    // A leader on the smaller side steps down after one silence. Its followers notice that after another, and their stagger.
+    private static readonly TimeSpan UnnoticedMax = 3 * new LogOptions().Silence;
+
     private readonly Lock _lock = new(); // guards the fields below
     private readonly Dictionary<Key, Unlogged> _records = [];
     private readonly SlotSet _overflowed = new(); // slots with further records, for which the list had no room
@@ -180,8 +183,15 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
     public static bool MayLagIn(Container container) =>
         container.Siblings.ToArray().Any(version => IsOfLog(version.Dot) && version.Dot.Time > container.Context.Floor);
 
-    /// <summary>Notes that the log's leader is within reach, so that whatever was written so far may have a successor there.</summary>
-    public void NoteLogInReach() => Volatile.Write(ref _inReachAt, mint.Now.Milliseconds);
+    /// <summary>Notes that the log has committed an entry, so that whatever was written so far may have a successor there.</summary>
+    public void NoteCommit() => Volatile.Write(ref _inReachAt, mint.Now.Milliseconds);
+
+    /// <summary>Notes that this node has a leader. The partition may have begun already, since it takes a while to notice.</summary>
+    public void NoteLeader()
+    {
+        var lastCertain = mint.Now.Milliseconds - (long)UnnoticedMax.TotalMilliseconds;
+        Volatile.Write(ref _inReachAt, Math.Max(Volatile.Read(ref _inReachAt), lastCertain));
+    }
 
     /// <summary>
     /// True if the last write of a record was made since this node lost the log. The log then has no later one that this side could have

@@ -211,7 +211,7 @@ internal sealed class ReplicatedLog(
     {
         var stored = await JudgeDiskAsync(await store.LoadAsync(Stopping), Stopping);
         var voter = new LogVoter(cluster.Now.Self, cluster.Now.Electorate!, stored, Options, random, Now);
-        using var alarm = time.CreateTimer(_ => Wake(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        using var alarm = time.CreateTimer(_ => Post(ForgetAlarm), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         using var keepAlive = new KeepAlive((to, bytes) => _ = CallAsync(to, new(bytes)), Options.Heartbeat, time);
         _keepAlive = keepAlive;
         _voter = voter;
@@ -282,7 +282,7 @@ internal sealed class ReplicatedLog(
         NoteLeader(voter);
         if (_leader is not null && !rank.LacksQuorum())
         {
-            outside.NoteLogInReach();
+            outside.NoteLeader();
         }
 
         if (voter.BeginWrite() is { } write)
@@ -329,6 +329,7 @@ internal sealed class ReplicatedLog(
                     EndTenure();
                     break;
                 case LogEffect.Committed(var index, var piece):
+                    outside.NoteCommit();
                     Committed?.Invoke(index, piece);
                     break;
                 case LogEffect.Diverged:
@@ -362,6 +363,9 @@ internal sealed class ReplicatedLog(
             LeaderChanged?.Invoke();
         }
     }
+
+    // The system's timers follow a coarse clock, and may ring some milliseconds early. So the time does not show whether one has rung.
+    private void ForgetAlarm() => _alarmAt = null;
 
     // An alarm that rings early only costs a turn, so it is moved only to an earlier time.
     private void SetAlarm(ITimer alarm, LogVoter voter, Deadline? tenureDue)

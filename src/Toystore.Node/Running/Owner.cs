@@ -95,7 +95,7 @@ internal sealed class Owner(
 
     private async Task<OwnerAnswer> StoreAsync(OwnerRequest.Store request)
     {
-        outside.NoteLogInReach();
+        outside.NoteLeader();
         using var turn = _stores.Take();
         await turn.Begun;
         var losses = positions.Losses;

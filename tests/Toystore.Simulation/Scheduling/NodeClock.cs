@@ -1,8 +1,8 @@
 namespace Toystore.Simulation.Scheduling;
 
 /// <summary>
-/// The clocks of one machine: both run at a rate that may be a little wrong, and its wall clock is off besides and may jump. Timers never
-/// fire early by this machine's own clock. Outlives the lives on the machine.
+/// The clocks of one machine: both run at a rate that may be a little wrong, and its wall clock is off besides and may jump. Timers fire
+/// on time by this machine's own clock, but for <see cref="TimersEarlyBy"/>. Outlives the lives on the machine.
 /// </summary>
 internal sealed class NodeClock(EventLoop loop) : TimeProvider
 {
@@ -14,6 +14,9 @@ internal sealed class NodeClock(EventLoop loop) : TimeProvider
 
     /// <summary>How far its wall clock is ahead, beside what its rate makes of it. May change at any time.</summary>
     public TimeSpan Ahead { get; set; }
+
+    /// <summary>The time by which longer timers fire early, as they do on a system whose timers follow a coarse clock.</summary>
+    public TimeSpan TimersEarlyBy { get; set; }
 
     /// <summary>The process that owns new timers.</summary>
     public Life Life { get; set; } = loop.World;
@@ -51,7 +54,7 @@ internal sealed class NodeClock(EventLoop loop) : TimeProvider
             var arming = ++_arming;
             if (dueTime != Timeout.InfiniteTimeSpan)
             {
-                Arm(dueTime, arming);
+                Arm(dueTime > clock.TimersEarlyBy ? dueTime - clock.TimersEarlyBy : dueTime, arming);
             }
 
             return true;

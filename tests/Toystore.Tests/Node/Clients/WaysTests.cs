@@ -59,6 +59,30 @@ public sealed class WaysTests
             Assert.Equal(["v", "v", "v"], await Task.WhenAll(Enumerable.Range(0, 3).Select(node => cluster.ReadAsync(node, "k", r: 1))));
         });
 
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(3, 4)]
+    public void A_write_in_the_first_second_of_a_partition_can_be_read_on_the_smaller_side(int writer, int neighbour) =>
+        LogWorld.Run(LogWorld.Five, async cluster =>
+        {
+            var key = cluster.KeyWhere(owners => owners.Contains(writer) && owners.Contains(neighbour));
+            var context = await cluster.PutAsync(writer, key, "before");
+            await cluster.PassAsync(LogWorld.Settling);
+            foreach (var other in Enumerable.Range(0, 5).Except([writer, neighbour]))
+            {
+                cluster.Cut(writer, other, Passage.LoseRequest);
+                cluster.Cut(neighbour, other, Passage.LoseRequest);
+            }
+
+            await cluster.PassAsync(100);
+            var writing = cluster.PutAsync(writer, key, "after", context);
+            await cluster.PassAsync(1500);
+            cluster.Part(writer, neighbour);
+            await writing;
+            Assert.Equal("after", await cluster.ReadAsync(writer, key));
+            Assert.Equal("after", await cluster.ReadAsync(neighbour, key));
+        });
+
     [Fact]
     public void Both_sides_of_a_partition_add_to_a_set_and_only_the_side_with_the_log_pops() => LogWorld.Run(LogWorld.Five, async cluster =>
         {

@@ -29,6 +29,17 @@ public sealed class TakeoverTests
         });
 
     [Fact]
+    public void An_idle_cluster_replaces_a_hung_leader_although_its_timers_fire_early() =>
+        LogWorld.Run(async cluster =>
+        {
+            cluster.Nodes.ForEach(static node => node.Clock.TimersEarlyBy = TimeSpan.FromMilliseconds(4));
+            await cluster.PassAsync(2000);
+            cluster.Isolate(0, Passage.LoseRequest);
+            await cluster.PassAsync(1500);
+            Assert.InRange(cluster.Leader(), 1, 2);
+        });
+
+    [Fact]
     public void A_hung_leader_delays_an_operation_by_little_more_than_a_second_and_it_runs_once() =>
         LogWorld.Run(async cluster =>
         {
