@@ -39,12 +39,6 @@ internal static class NodeCommands
     /// <summary>The command <c>toy.evict key</c>: <c>DEL</c> of a key in a cache, announced as <c>evicted</c>. Needs a majority.</summary>
     public const string Evict = "toy.evict";
 
-    /// <summary>The command with which backups use a leader's snapshots. The leader answers it, without a keyspace.</summary>
-    public const string Snapshot = "toy.snapshot";
-
-    /// <summary>The command that asks a leader what has become of the batch whose receipt it carries.</summary>
-    public const string Receipt = "toy.receipt";
-
     /// <summary><c>toy.read KEY STAMP [CONTAINER]</c> gives the log a container, and returns the one that it then has.</summary>
     public const string Read = "toy.read";
 
@@ -88,8 +82,6 @@ internal static class NodeCommands
                             IsAtomic = static _ => true,
                         },
                         Reads(Await, 5, VersionOf),
-                        OfSlot(Snapshot, 6),
-                        OfSlot(Receipt, 1),
                         OfSlot(Sync, 3),
                         OfSlot(Values, 2),
                         OfSlot(Flush, 2),

@@ -5,7 +5,7 @@ namespace Toystore.Core.Logs;
 /// <summary>A point that a leader's reply waits for: see <see cref="LogVoter.HasReached"/>.</summary>
 /// <param name="Term">The term in which it was set.</param>
 /// <param name="Index">The entry that must be committed.</param>
-/// <param name="Round">The round in which a majority must have confirmed the term; 0 if the commit shows that.</param>
+/// <param name="Round">The round in which a majority must have confirmed the term; 0 if only the commit counts.</param>
 internal readonly record struct LogMark(Term Term, long Index, long Round);
 
 /// <content>The leader.</content>
@@ -23,8 +23,11 @@ internal sealed partial class LogVoter
             SendEntries(leading, follower);
         }
 
-        return new LogMark(Term, _log.Last.Index, Round: 0);
+        return MarkEntries();
     }
+
+    /// <summary>Returns the mark of the entries so far. It does not show that this voter still leads.</summary>
+    public LogMark MarkEntries() => new(Term, _log.Last.Index, Round: 0);
 
     /// <summary>
     /// Asks the followers whether this voter still leads. Once the mark is reached, a read that ran before this call has seen every entry

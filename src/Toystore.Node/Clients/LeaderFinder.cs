@@ -72,6 +72,9 @@ internal sealed class LeaderFinder : IDisposable
         }
     }
 
+    /// <summary>True if this node is the leader.</summary>
+    public bool LeadsHere => _log.Tenure is not null;
+
     /// <summary>True if a batch has gone unanswered for a while, and no leader has answered since.</summary>
     public bool IsSilent
     {

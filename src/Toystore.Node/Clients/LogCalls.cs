@@ -1,15 +1,18 @@
+using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core.Bytes;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
+using Toystore.Node.Peers.Messages;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;
+using Toystore.Tasks;
 
 namespace Toystore.Node.Clients;
 
 /// <summary>The calls in which Dynamo meets the log (<see cref="RecordCommands"/>). Safe to call from any thread.</summary>
-internal sealed class LogCalls(Pipeline pipeline, Positions positions, CurrentCluster cluster, TimeProvider time)
+internal sealed class LogCalls(Pipeline pipeline, Positions positions, CurrentCluster cluster, TimerWheel wheel, TimeProvider time)
 {
     private static readonly TimeSpan BarrierWait = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(100);
@@ -22,15 +25,23 @@ internal sealed class LogCalls(Pipeline pipeline, Positions positions, CurrentCl
     public long Stamp => Volatile.Read(ref _stamp);
 
     /// <summary>Runs one of the operations. If the reply is an integer, the stamp was outdated, and the caller has to read again.</summary>
-    public async ValueTask<Reply> RunAsync(Job job)
-    {
-        var reply = await pipeline.RunAsync(job);
-        if (reply is Reply.Integer(var stamp))
-        {
-            Volatile.Write(ref _stamp, stamp);
-        }
+    public async ValueTask<Reply> RunAsync(Job job) => NoteStamp(await pipeline.RunAsync(job));
 
-        return reply;
+    /// <summary>
+    /// Does the same until a deadline. The operation is withdrawn if it has not been sent by then. Otherwise nobody knows what becomes of it.
+    /// </summary>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<Reply> RunAsync(Job job, Deadline deadline)
+    {
+        var timed = new TimedJob();
+        wheel.Schedule(timed, deadline);
+        job.Deadline = deadline;
+        pipeline.Run(job, timed, 0);
+        var reply = await timed.Result;
+        wheel.Cancel(timed);
+        return reply is not null ? NoteStamp(reply)
+            : job.IsWrite ? Errors.MaybeDone("The leader has not answered in time.")
+            : Errors.Of(Refusals.NoLeader);
     }
 
     /// <summary>Waits until this node's copies have all that the log has now. Returns the slots in which they do not get there.</summary>
@@ -60,5 +71,45 @@ internal sealed class LogCalls(Pipeline pipeline, Positions positions, CurrentCl
         var from = new ByteReader((reply as Reply.Bulk)?.Bytes ?? default);
         var numbers = SlotNumbers.Read(ref from);
         return from.IsWhole ? numbers : null;
+    }
+
+    private Reply NoteStamp(Reply reply)
+    {
+        if (reply is Reply.Integer(var stamp))
+        {
+            Volatile.Write(ref _stamp, stamp);
+        }
+
+        return reply;
+    }
+
+    // The receiver of one operation, whose result is null if the deadline comes first.
+    private sealed class TimedJob : WheelEntry, IJobReceiver
+    {
+        private readonly Completion<Reply?> _reply = new();
+        private bool _isOver;
+
+        public ValueTask<Reply?> Result => _reply.Result;
+
+        public void End(int number, Reply? reply, Exception? problem)
+        {
+            if (Interlocked.Exchange(ref _isOver, true))
+            {
+                return;
+            }
+
+            if (problem is null)
+            {
+                _reply.Complete(reply);
+            }
+            else
+            {
+                _reply.Fail(problem);
+            }
+        }
+
+        public void Wake() { }
+
+        protected internal override void OnDue() => End(0, reply: null, problem: null);
     }
 }

@@ -17,9 +17,7 @@ namespace Toystore.Node.Clients;
 /// There is one rule of order: a client has operations in at most one batch at a time, and the leader runs them as they stand there. All
 /// that the client sends meanwhile goes into a later batch together. An operation that is merged instead, or runs in steps, also keeps
 /// the client's later ones waiting.
-/// <para>
-/// A <em>line</em> has the waiting operations of one client. <em>Merging</em> runs an operation without the log (<see cref="Fallback"/>).
-/// </para>
+/// <para><em>Merging</em> runs an operation without the log (<see cref="Fallback"/>).</para>
 /// </remarks>
 internal sealed class Pipeline(
     Sender sender,
@@ -31,14 +29,11 @@ internal sealed class Pipeline(
     NodeLimits limits,
     NodeCounters counters,
     RecentWaits? waits,
+    TimerWheel wheel,
     TimeProvider time
 )
 {
-    private const int SharedBatchesMax = 2; // one is filled at the leader while the other is synced
-    private const int FullBatchesMax = 4;
-    private const int OperationsOfFullBatch = 200; // so many make the cost of a batch's messages and syncs small
-    private const int OperationsMax = 1024;
-    private const int BytesMax = 1 << 20;
+    private const int PollsMax = 2000; // half of the calls that a link takes, so that batches still get through
     private const int TimeoutsOfBatch = 2; // for a takeover, and for the next leader's answer
 
     private static readonly TimeSpan LastChance = TimeSpan.FromMilliseconds(60); // a search for the leader takes almost so long
@@ -51,10 +46,11 @@ internal sealed class Pipeline(
         "A majority of the voting nodes cannot be reached; nothing was done. Try again when more nodes are up."
     );
 
+    private readonly Turnstile _polls = new(PollsMax, wheel);
     private readonly Lock _lock = new(); // guards the fields below, and all lines
-    private readonly Dictionary<ClientState, Line> _lines = []; // of the clients that have operations here
-    private readonly Queue<Line> _ready = [];
-    private int _sharedBatches;
+    private readonly Dictionary<ClientState, ClientLine> _lines = []; // of the clients that have operations here
+    private readonly BatchQueue _reads = new(); // plain reads, which need not wait for the disks as a batch with a write does
+    private readonly BatchQueue _others = new();
 
     /// <summary>Routes an operation whose keys have turned out to be local. To be set before the first one.</summary>
     public Func<Job, ValueTask<Reply>> RouteAgain { get; set; } = null!;
@@ -69,32 +65,42 @@ internal sealed class Pipeline(
 
     /// <summary>Runs an operation in the same way, and gives its reply to a receiver.</summary>
     public void Run(Job job, IJobReceiver receiver, int number) =>
-        Submit(new Operation(job, receiver, number) { Steps = KeyParts.MustSplit(job) ? HalvesOf(job) : null });
+        Submit(new WaitingOperation(job, receiver, number) { Steps = KeyParts.MustSplit(job) ? HalvesOf(job) : null });
 
     /// <summary>Runs the steps of an operation in its place. The steps must have no <see cref="Job.Client"/>.</summary>
     public ValueTask<Reply> RunInStepsAsync(Job job, Func<ValueTask<Reply>> steps)
     {
         var single = new SingleJob();
-        Submit(new Operation(job, single, 0) { Steps = steps });
+        Submit(new WaitingOperation(job, single, 0) { Steps = steps });
         return single.Result;
     }
 
     /// <summary>Runs a long poll beside all other operations, since its reply may be held back.</summary>
-    public async ValueTask<Reply> RunBesideAsync(Job job) =>
-        await sender.RunAsync([job], BatchKind.Poll, Deadline.After(limits.Timeout, time)) switch
+    public async ValueTask<Reply> RunBesideAsync(Job job)
+    {
+        await _polls.TryEnterAsync(deadline: null);
+        try
         {
-            [var reply] when reply is not Reply.Skipped => reply,
-            null when finder.IsOutOfReach => NoMajority,
-            _ => NoLeader,
-        };
+            return await sender.RunAsync([job], BatchKind.Poll, Deadline.After(limits.Timeout, time)) switch
+            {
+                [var reply] when reply is not Reply.Skipped => reply,
+                null when finder.IsOutOfReach => NoMajority,
+                _ => NoLeader,
+            };
+        }
+        finally
+        {
+            _polls.Leave();
+        }
+    }
 
     /// <summary>True if the leader is silent, and not yet known to be out of reach.</summary>
     public bool HasSilentLeader() => finder.Route is null && !finder.IsOutOfReach;
 
-    private void Submit(Operation operation)
+    private void Submit(WaitingOperation operation)
     {
         operation.WaitsSince = time.GetTimestamp();
-        Line? line = null;
+        ClientLine? line = null;
         lock (_lock)
         {
             if (operation.Job.Client is { } client && _lines.TryGetValue(client, out line))
@@ -103,7 +109,7 @@ internal sealed class Pipeline(
                 return;
             }
 
-            line = new Line(operation.Job.Client);
+            line = new ClientLine(operation.Job.Client);
             line.Waiting.Add(operation);
             if (line.Client is not null)
             {
@@ -115,10 +121,11 @@ internal sealed class Pipeline(
     }
 
     // Lets lines go on whose operations are not under way.
-    private void Resume(ReadOnlySpan<Line> lines)
+    private void Resume(ReadOnlySpan<ClientLine> lines)
     {
-        List<Line>? apart = null;
-        bool beginsBatch;
+        List<ClientLine>? apart = null;
+        bool beginsReads;
+        bool beginsOthers;
         lock (_lock)
         {
             foreach (var line in lines)
@@ -129,7 +136,8 @@ internal sealed class Pipeline(
                 }
                 else if (line.Waiting.Count > 0)
                 {
-                    _ready.Enqueue(line);
+                    var isRead = line.Client is null && RecordCommands.IsRead(line.Waiting[0].Job);
+                    (isRead ? _reads : _others).Add(line);
                 }
                 else if (line.Client is not null)
                 {
@@ -137,60 +145,47 @@ internal sealed class Pipeline(
                 }
             }
 
-            beginsBatch = MayBeginBatch(others: _sharedBatches);
-            _sharedBatches += beginsBatch ? 1 : 0;
+            beginsReads = _reads.TryAddSender();
+            beginsOthers = _others.TryAddSender();
         }
 
         apart?.ForEach(line => _ = RunApartAsync(line));
-        if (beginsBatch)
+        if (beginsOthers)
         {
-            _ = SendSharedAsync();
+            _ = SendSharedAsync(_others);
+        }
+
+        if (beginsReads)
+        {
+            _ = SendSharedAsync(_reads);
         }
     }
 
-    // Deep pipelines get more batches. In one large batch, this node, the leader and the disks would only take turns. Requires the lock.
-    private bool MayBeginBatch(int others)
-    {
-        if (others < SharedBatchesMax)
-        {
-            return _ready.Count > 0;
-        }
-
-        return others < FullBatchesMax
-            && _ready.Take(OperationsOfFullBatch).Sum(static line => line.Waiting.Count) >= OperationsOfFullBatch;
-    }
-
-    private async Unawaited SendSharedAsync()
+    private async Unawaited SendSharedAsync(BatchQueue queue)
     {
         while (true)
         {
             await SocketLoop.EndOfIteration; // so that all that has arrived is in the batch
-            var batch = new OutgoingOperations();
+            OutgoingBatch? batch;
             lock (_lock)
             {
-                var mayBegin = MayBeginBatch(others: _sharedBatches - 1);
-                var enough = _sharedBatches < FullBatchesMax ? OperationsOfFullBatch : OperationsMax; // no further batch takes the rest
-                while (mayBegin && !batch.IsFull && batch.Operations.Count < enough && _ready.TryDequeue(out var line))
-                {
-                    batch.TakeFrom(line);
-                }
+                batch = queue.TakeOrEndSender();
+            }
 
-                if (batch.Lines.Count == 0)
-                {
-                    _sharedBatches--;
-                    return;
-                }
+            if (batch is null)
+            {
+                return;
             }
 
             await SendAsync(batch, BatchKind.Shared, TimeoutsOfBatch);
         }
     }
 
-    private async Unawaited RunApartAsync(Line line)
+    private async Unawaited RunApartAsync(ClientLine line)
     {
         await Task.Yield(); // steps that end at once must not nest
-        var batch = new OutgoingOperations();
-        Operation first;
+        var batch = new OutgoingBatch();
+        WaitingOperation first;
         lock (_lock)
         {
             first = line.Waiting[0];
@@ -225,7 +220,7 @@ internal sealed class Pipeline(
         Resume([line]);
     }
 
-    private async ValueTask SendAsync(OutgoingOperations batch, BatchKind kind, int timeouts)
+    private async ValueTask SendAsync(OutgoingBatch batch, BatchKind kind, int timeouts)
     {
         var operations = batch.Operations;
         operations.RemoveAll(TryWithdraw);
@@ -248,7 +243,7 @@ internal sealed class Pipeline(
 
         var isOutOfReach = replies is null && finder.IsOutOfReach;
         var now = time.GetTimestamp();
-        List<Operation>? again = null;
+        List<WaitingOperation>? again = null;
         IJobReceiver? unwoken = null;
         for (var index = 0; index < operations.Count; index++)
         {
@@ -286,7 +281,7 @@ internal sealed class Pipeline(
     }
 
     // A batch that cannot be sent, for example for lack of memory, must not stop its clients' later operations.
-    private void Fail(OutgoingOperations batch, Exception problem)
+    private void Fail(OutgoingBatch batch, Exception problem)
     {
         foreach (var operation in batch.Operations)
         {
@@ -298,7 +293,7 @@ internal sealed class Pipeline(
     }
 
     // The caller may go on for ever in the context of whichever request has begun it.
-    private static void EnterTraceOf(List<Operation> operations)
+    private static void EnterTraceOf(List<WaitingOperation> operations)
     {
         if (Spans.AreWanted)
         {
@@ -312,7 +307,7 @@ internal sealed class Pipeline(
         : await merged.TryDeliverAsync(jobs) ? await sender.RunAsync(jobs, kind, deadline)
         : null;
 
-    private void NoteIfSlow(Operation operation)
+    private void NoteIfSlow(WaitingOperation operation)
     {
         if (waits is null || !waits.IsLong(operation.WaitsSince, out var seconds))
         {
@@ -340,17 +335,17 @@ internal sealed class Pipeline(
     }
 
     // An operation that has waited for a whole timeout already does not get two more.
-    private TimeSpan DeductionFor(List<Operation> operations)
+    private TimeSpan DeductionFor(List<WaitingOperation> operations)
     {
         var since = operations.Count == 0 ? 0 : operations.Min(static each => Math.Max(each.WaitsSince, each.Line!.AnsweredAt));
         return time.GetElapsedTime(since) > limits.Timeout ? limits.Timeout : TimeSpan.Zero;
     }
 
-    private static bool MayTakeLong(Operation operation) =>
+    private static bool MayTakeLong(WaitingOperation operation) =>
         operation.Job.IsScriptOrTransaction || Job.CommandOf(operation.Job.Commands[0]).Name is not ("get" or "set");
 
     // Ends an operation that cannot be sent, or that nobody waits for any more.
-    private bool TryWithdraw(Operation operation)
+    private bool TryWithdraw(WaitingOperation operation)
     {
         var reply =
             operation.Job.Bytes > JobCodec.BytesMax ? TooLarge
@@ -369,7 +364,7 @@ internal sealed class Pipeline(
     }
 
     // Returns null for an operation that has not ended, and prepares its next step.
-    private Reply? FinalReplyOf(Operation operation, Reply reply, long now)
+    private Reply? FinalReplyOf(WaitingOperation operation, Reply reply, long now)
     {
         var job = operation.Job;
         var line = operation.Line!;
@@ -456,61 +451,5 @@ internal sealed class Pipeline(
     {
         job.Footprint?.Clear();
         return () => KeyParts.RunAsync(job, new Steps(job, RunAsync, counters));
-    }
-
-    // The operations of one client that are not under way, in order.
-    private sealed class Line(ClientState? client)
-    {
-        public ClientState? Client => client;
-
-        public List<Operation> Waiting { get; } = [];
-
-        public long AnsweredAt { get; set; }
-
-        public bool HasFailed { get; set; } // true if its last batch found no leader
-    }
-
-    private sealed class Operation(Job job, IJobReceiver receiver, int number)
-    {
-        public Job Job => job;
-
-        public IJobReceiver Receiver => receiver;
-
-        public int Number => number;
-
-        public Activity? Span { get; } = Spans.Current;
-
-        public Line? Line { get; set; }
-
-        public Func<ValueTask<Reply>>? Steps { get; set; } // what ends it in the place of a batch
-
-        public bool GoesAlone { get; set; }
-
-        public long WaitsSince { get; set; }
-    }
-
-    private sealed class OutgoingOperations
-    {
-        public List<Line> Lines { get; } = [];
-
-        public List<Operation> Operations { get; } = [];
-
-        public long Bytes { get; private set; }
-
-        public bool IsFull => Operations.Count >= OperationsMax || Bytes >= BytesMax;
-
-        public void TakeFrom(Line line)
-        {
-            var taken = 0;
-            for (; taken < line.Waiting.Count && line.Waiting[taken] is { Steps: null } operation && !IsFull; taken++)
-            {
-                operation.Line = line;
-                Operations.Add(operation);
-                Bytes += operation.Job.Bytes;
-            }
-
-            line.Waiting.RemoveRange(0, taken);
-            Lines.Add(line);
-        }
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Toystore.Calls;
 using Toystore.Commands;
 using Toystore.Core;
@@ -12,6 +13,7 @@ using Toystore.Node.Quorum;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
+using Toystore.Tasks;
 
 namespace Toystore.Node.Clients;
 
@@ -32,6 +34,7 @@ internal sealed class Ways(
     ShareWriter shares,
     ReadCoordinator reads,
     QuorumReader reader,
+    Replica replica,
     QuorumWriteCallServices writeCalls,
     TopologyLearner learner,
     OutsideVersions outside,
@@ -42,6 +45,7 @@ internal sealed class Ways(
     TimeProvider time
 ) : IWays
 {
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<ReadOutcome> ReadAsync(
         ClusterSnapshot cluster,
         Key key,
@@ -65,6 +69,7 @@ internal sealed class Ways(
             return await readRouter.ReadAsync(cluster, key, options, deadline, cancellationToken);
         }
 
+        var mayUseCopy = !asksOwners && cluster.Owns(slot) && !finder.LeadsHere;
         while (true)
         {
             var stamp = log.Stamp;
@@ -74,10 +79,19 @@ internal sealed class Ways(
                 return reading.Failure(needed);
             }
 
-            switch (await InTimeAsync(RecordCommands.Read(key, stamp, reading.Container), deadline))
+            var read = mayUseCopy ? RecordCommands.ReadAsOwner(key) : RecordCommands.Read(key, stamp, reading.Container);
+            switch (await log.RunAsync(read, deadline))
             {
                 case Reply.Bulk(var bytes) when RecordCommands.ContainerOf(bytes) is { } container:
                     return reads.Shown(cluster, key, container, options, reading.StandIns);
+                case Reply.Array([Reply.Integer(var digest)]):
+                    if (await TryReadCopyAsync(key, (ulong)digest, deadline) is { } copy)
+                    {
+                        return reads.Shown(cluster, key, copy, options, reading.StandIns);
+                    }
+
+                    mayUseCopy = false;
+                    continue;
                 case Reply.Integer:
                     continue;
                 case Reply.Error { Cause: ErrorCause.Unavailable } refusal when options.Sloppy != false:
@@ -102,10 +116,10 @@ internal sealed class Ways(
     }
 
     public async ValueTask<ReadOnlyMemory<byte>> GetAsync(ReadOnlyMemory<byte> keys, Deadline deadline) =>
-        (await InTimeAsync(RecordCommands.Values(keys), deadline) as Reply.Bulk)?.Bytes ?? default;
+        (await log.RunAsync(RecordCommands.Values(keys), deadline) as Reply.Bulk)?.Bytes ?? default;
 
     public async ValueTask<Container?> ReadLoggedAsync(Key key, Deadline deadline) =>
-        await InTimeAsync(RecordCommands.Read(key, log.Stamp, seen: null), deadline) is Reply.Bulk(var bytes)
+        await log.RunAsync(RecordCommands.Read(key, log.Stamp, seen: null), deadline) is Reply.Bulk(var bytes)
             ? RecordCommands.ContainerOf(bytes)
             : null;
 
@@ -113,8 +127,9 @@ internal sealed class Ways(
         await SyncAsync(cluster, key, cluster.Ring.QuorumsOf(Slot.Of(key)).Strict.Writes, isStrict: true, deadline) is not Reply.Error;
 
     public async ValueTask<bool> TryFlushAsync(FlushScope scope, Deadline deadline) =>
-        await InTimeAsync(RecordCommands.Flush(scope), deadline) is Reply.Boolean(true);
+        await log.RunAsync(RecordCommands.Flush(scope), deadline) is Reply.Boolean(true);
 
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<WriteAttempt> WriteAsync(RoutedWrite write)
     {
         var (cluster, slot, key, value, options, deadline) = write;
@@ -132,7 +147,7 @@ internal sealed class Ways(
         }
 
         var operation = RecordCommands.Write(new PeerRequest.CoordinateWrite(key, value, options));
-        var reply = await InTimeAsync(operation with { Overwrites = !options.DependsOnValue }, deadline);
+        var reply = await log.RunAsync(operation with { Overwrites = !options.DependsOnValue }, deadline);
         if (RecordCommands.OutcomeOf(reply) is { } outcome)
         {
             return outcome is WriteOutcome.Done done && options.W > done.Copies ? await AddCopiesAsync(write, done) : outcome;
@@ -159,12 +174,21 @@ internal sealed class Ways(
 
     // The copies lag behind the log, and a page cannot say that it is stale. So only a listing with R = 1 goes on without the log.
     public async ValueTask<ListOutcome?> BeforeListingAsync(ListOptions options, Deadline deadline) =>
-        await InTimeAsync(RecordCommands.Flush(FlushScope.All), deadline) switch
+        await log.RunAsync(RecordCommands.Flush(FlushScope.All), deadline) switch
         {
             Reply.Error { Cause: ErrorCause.Unavailable } error => options.R == 1 ? null : new ListOutcome.Unavailable(error.Detail),
             Reply.Error error => new ListOutcome.Unavailable(error.Detail) { IsTransient = true },
             _ => null,
         };
+
+    // Returns null if this node's copy has other versions, or its disk is slow.
+    private async ValueTask<Container?> TryReadCopyAsync(Key key, ulong digest, Deadline deadline)
+    {
+        var reading = replica.ReadRecordAsync(key, CancellationToken.None).AsTask();
+        var hasEnded =
+            reading.IsCompleted || await Alarm.EndsBeforeAsync(reading, Deadline.After(deadline.Remaining(time) / 4, time), wheel);
+        return hasEnded && await reading is { Trouble: RecordTrouble.None, Container: var copy } && copy.Digest == digest ? copy : null;
+    }
 
     // If this node's links to some owners are cut or hang, another owner may reach them. The log then has all that they have acknowledged.
     private async ValueTask<(QuorumReading Reading, bool HasQuorum)> ReadQuorumAsync(
@@ -256,7 +280,7 @@ internal sealed class Ways(
     private async ValueTask<WriteAttempt?> CatchUpAsync(RoutedWrite write)
     {
         var (cluster, slot, key, _, options, deadline) = write;
-        var reply = await InTimeAsync(RecordCommands.ReadToCopy(key) with { Overwrites = true }, deadline);
+        var reply = await log.RunAsync(RecordCommands.ReadToCopy(key) with { Overwrites = true }, deadline);
         if (reply is not Reply.Bulk(var bytes))
         {
             return reply is Reply.Error { Cause: ErrorCause.Unavailable } && options.Sloppy != false
@@ -277,7 +301,7 @@ internal sealed class Ways(
     {
         var w = write.Options.W!.Value;
         return
-            await InTimeAsync(RecordCommands.ReadToCopy(write.Key), write.Deadline) is Reply.Bulk(var bytes)
+            await log.RunAsync(RecordCommands.ReadToCopy(write.Key), write.Deadline) is Reply.Bulk(var bytes)
             && await TryCopyAsync(write, RecordCommands.ContainerOf(bytes)!, OwnersNeeded.Of(write.Snapshot, write.Slot, w))
             ? done with
             {
@@ -382,7 +406,7 @@ internal sealed class Ways(
                     reading.Detail
                 ),
                 { LastWrite: null } => Reply.Ok,
-                var container => await InTimeAsync(RecordCommands.Sync(stamp, [(key, container)]), deadline),
+                var container => await log.RunAsync(RecordCommands.Sync(stamp, [(key, container)]), deadline),
             };
             if (reply is not Reply.Integer)
             {
@@ -408,14 +432,5 @@ internal sealed class Ways(
             cluster = cluster.ContinueIn(newer, key);
             needed = Math.Min(needed, cluster.Ring.QuorumsOf(Slot.Of(key)).Copies);
         }
-    }
-
-    // The operation is withdrawn if it has not been sent by the deadline. Otherwise nobody knows what becomes of it.
-    private async ValueTask<Reply> InTimeAsync(Job job, Deadline deadline)
-    {
-        var running = log.RunAsync(job with { Deadline = deadline }).AsTask();
-        return running.IsCompleted || await Alarm.EndsBeforeAsync(running, deadline, wheel) ? await running
-            : job.IsWrite ? Errors.MaybeDone("The leader has not answered in time.")
-            : Errors.Of(Refusals.NoLeader);
     }
 }

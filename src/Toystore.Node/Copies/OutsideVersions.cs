@@ -27,7 +27,8 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
     private readonly Lock _lock = new(); // guards the fields below
     private readonly Dictionary<Key, Unlogged> _records = [];
     private readonly SlotSet _overflowed = new(); // slots with further records, for which the list had no room
-    private long _inReachAt = mint.Now.Milliseconds; // also read without the lock
+    private long _committedAt = mint.Now.Milliseconds; // used without the lock, like the next
+    private long _ledAt;
     private Slot? _beingListed; // the slot in which a scan has last found a record while the list had room
     private int _count; // of the records, to be read without the lock
 
@@ -184,14 +185,10 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
         container.Siblings.ToArray().Any(version => IsOfLog(version.Dot) && version.Dot.Time > container.Context.Floor);
 
     /// <summary>Notes that the log has committed an entry, so that whatever was written so far may have a successor there.</summary>
-    public void NoteCommit() => Volatile.Write(ref _inReachAt, mint.Now.Milliseconds);
+    public void NoteCommit() => Volatile.Write(ref _committedAt, mint.Now.Milliseconds);
 
     /// <summary>Notes that this node has a leader. The partition may have begun already, since it takes a while to notice.</summary>
-    public void NoteLeader()
-    {
-        var lastCertain = mint.Now.Milliseconds - (long)UnnoticedMax.TotalMilliseconds;
-        Volatile.Write(ref _inReachAt, Math.Max(Volatile.Read(ref _inReachAt), lastCertain));
-    }
+    public void NoteLeader() => Volatile.Write(ref _ledAt, mint.Now.Milliseconds - (long)UnnoticedMax.TotalMilliseconds);
 
     /// <summary>
     /// True if the last write of a record was made since this node lost the log. The log then has no later one that this side could have
@@ -200,7 +197,7 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
     public bool IsWrittenHere(Container record) =>
         record.LastWrite is { Dot: var dot }
         && IsOutside(dot, record.Context.Floor)
-        && dot.Time.Physical.Milliseconds >= Volatile.Read(ref _inReachAt);
+        && dot.Time.Physical.Milliseconds >= Math.Max(Volatile.Read(ref _committedAt), Volatile.Read(ref _ledAt));
 
     /// <summary>Waits for an attempt to deliver all listed records. Returns the slots of which the log may still lack a version.</summary>
     public Task<SlotSet> AwaitDeliveryAsync()

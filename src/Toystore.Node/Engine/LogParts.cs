@@ -82,9 +82,10 @@ internal sealed class LogParts
             basis.Limits,
             basis.Counters,
             parts.Waits,
+            basis.Wheel,
             seams.Time
         );
-        Calls = new LogCalls(Pipeline, copies.Positions, basis.Cluster, seams.Time);
+        Calls = new LogCalls(Pipeline, copies.Positions, basis.Cluster, basis.Wheel, seams.Time);
         Delivery = new OutsideDelivery(copies.Outside, copies.Replica, Calls, Finder, basis.Cluster, seams.Time);
         Gate = new QuorumWriteGate(basis.Wheel, seams.Time);
         requests.Router.Ways = new Ways(
@@ -105,6 +106,7 @@ internal sealed class LogParts
             ),
             parts.ReadCoordinator,
             parts.Reader,
+            copies.Replica,
             parts.QuorumWriteCallServices,
             parts.Learner,
             copies.Outside,

@@ -18,6 +18,12 @@ internal static partial class Log
     [LoggerMessage(3203, LogLevel.Error, "The leader has failed, and steps down.")]
     public static partial void LeaderFailed(this ILogger logger, Exception problem);
 
+    [LoggerMessage(3208, LogLevel.Error, "This node's part in the log has failed, and starts again from its disk.")]
+    public static partial void VoterFailed(this ILogger logger, Exception problem);
+
+    [LoggerMessage(3209, LogLevel.Error, "This node lacks the memory to write its log, and tries again. Give it more memory.")]
+    public static partial void WriteLacksMemory(this ILogger logger, Exception problem);
+
     [LoggerMessage(3205, LogLevel.Information, "The log's loop could not run for {Seconds:0.00} s.")]
     public static partial void LoopPaused(this ILogger logger, double seconds);
 

@@ -41,6 +41,7 @@ internal sealed class ReplicatedLog(
     private const int HeartbeatBytesMax = 256;
     private static readonly LogOptions Options = new();
     private static readonly TimeSpan MessageTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan AfterFailedTurn = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan AfterFailedWrite = TimeSpan.FromMilliseconds(100);
 
     private readonly ConcurrentQueue<Action> _inbox = new(); // bounded by the calls that peers and clients may have under way
@@ -48,9 +49,11 @@ internal sealed class ReplicatedLog(
     private readonly Deadline _startsUntil = Deadline.After(Options.StepTimeout, time);
     private volatile LogVoter? _voter; // null until the disk has been read
     private volatile LogLeader? _leader;
+    private volatile LogLeader? _confirmable; // the leader, while this voter completes its majority
     private volatile ITenure? _tenure;
     private ImmutableDictionary<NodeId, StoreWrite> _disks = ImmutableDictionary<NodeId, StoreWrite>.Empty; // as other voters report them
     private KeepAlive _keepAlive = null!; // made by the loop
+    private Task _writing = Task.CompletedTask;
     private Topology? _topology;
     private Deadline? _alarmAt;
     private TimeSpan _paused; // the time for which the loop could not run
@@ -139,6 +142,14 @@ internal sealed class ReplicatedLog(
     /// <summary>Has the loop look at the topology, and call <see cref="ITenure.Work"/>.</summary>
     public void Wake() => Wakeup.Set();
 
+    /// <summary>Does the same once a task has ended.</summary>
+    public void WakeAfter(Task task) => _ = WakeAfterAsync(task);
+
+    /// <summary>
+    /// True if this node and the leader of a term are a majority that is still in that term. The loop changes that before it syncs a promise.
+    /// </summary>
+    public bool Confirms(Term term) => _confirmable?.Term == term;
+
     /// <summary>Returns the state of this node's disk, or the one that a voter has last reported. That of any other node is Done.</summary>
     public StoreWrite DiskOf(NodeId node) =>
         node == cluster.Now.Self ? OwnDisk
@@ -201,19 +212,42 @@ internal sealed class ReplicatedLog(
     /// <inheritdoc cref="LogVoter.Confirm"/>
     public LogMark Confirm() => _voter!.Confirm();
 
+    /// <inheritdoc cref="LogVoter.MarkEntries"/>
+    public LogMark MarkEntries() => _voter!.MarkEntries();
+
     /// <inheritdoc cref="LogVoter.HasReached"/>
     public bool HasReached(LogMark mark) => _voter!.HasReached(mark);
 
     /// <summary>Drops the committed entries that begin before an index. Only for <see cref="ITenure.Work"/>.</summary>
     public void CutBefore(long index) => _voter!.Cut(index - 1);
 
+    // A voter that has thrown, most likely for lack of memory, is in an unknown state. It starts again from its disk, as after a crash.
     protected override async Task WorkAsync()
+    {
+        while (true)
+        {
+            try
+            {
+                await RunVoterAsync();
+            }
+            catch (Exception problem) when (!Stopping.IsCancellationRequested && problem is not ObjectDisposedException)
+            {
+                logger.VoterFailed(problem);
+            }
+
+            await _writing;
+            await Task.Delay(AfterFailedTurn, time, Stopping);
+        }
+    }
+
+    private async Task RunVoterAsync()
     {
         var stored = await JudgeDiskAsync(await store.LoadAsync(Stopping), Stopping);
         var voter = new LogVoter(cluster.Now.Self, cluster.Now.Electorate!, stored, Options, random, Now);
         using var alarm = time.CreateTimer(_ => Post(ForgetAlarm), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         using var keepAlive = new KeepAlive((to, bytes) => _ = CallAsync(to, new(bytes)), Options.Heartbeat, time);
         _keepAlive = keepAlive;
+        _alarmAt = null;
         _voter = voter;
         try
         {
@@ -232,6 +266,8 @@ internal sealed class ReplicatedLog(
         finally
         {
             _voter = null;
+            _leader = null;
+            _confirmable = null;
             EndTenure();
         }
     }
@@ -287,7 +323,7 @@ internal sealed class ReplicatedLog(
 
         if (voter.BeginWrite() is { } write)
         {
-            _ = WriteAsync(voter, write);
+            _writing = WriteAsync(voter, write);
         }
 
         return due;
@@ -362,6 +398,8 @@ internal sealed class ReplicatedLog(
             _leader = voter.Leader is { } node ? new LogLeader(node, voter.Term) : null;
             LeaderChanged?.Invoke();
         }
+
+        _confirmable = voter.CompletesMajority ? _leader : null;
     }
 
     // The system's timers follow a coarse clock, and may ring some milliseconds early. So the time does not show whether one has rung.
@@ -426,9 +464,24 @@ internal sealed class ReplicatedLog(
     private Readiness ReadinessByDisk(NodeId voter) =>
         DiskOf(voter) is StoreWrite.ReadOnly or StoreWrite.Failed ? Readiness.Unable : Readiness.Ready;
 
-    private async Unawaited WriteAsync(LogVoter voter, LogWrite write)
+    private async Unawaited WakeAfterAsync(Task task)
     {
-        var isSynced = await store.WriteAsync(write);
+        await Task.WhenAny(task);
+        Wake();
+    }
+
+    private async Task WriteAsync(LogVoter voter, LogWrite write)
+    {
+        var isSynced = false;
+        try
+        {
+            isSynced = await store.WriteAsync(write);
+        }
+        catch (OutOfMemoryException problem)
+        {
+            logger.WriteLacksMemory(problem);
+        }
+
         IsDiskRefusing = !isSynced;
         if (!isSynced)
         {

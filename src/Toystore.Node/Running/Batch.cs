@@ -13,6 +13,8 @@ namespace Toystore.Node.Running;
 /// </summary>
 internal sealed class Batch(Job[] jobs, bool isAlone, BatchReceipt receipt)
 {
+    private const int KeptReplyBytesMax = 64 << 10;
+
     private readonly Reply?[] _replies = new Reply?[jobs.Length];
     private readonly List<int> _unlogged = []; // the operations that have run in this term, and whose replies the log lacks
     private readonly List<Completion<BatchAnswer>> _tries = new(1);
@@ -32,6 +34,12 @@ internal sealed class Batch(Job[] jobs, bool isAlone, BatchReceipt receipt)
     /// <summary>True if an operation may change keys.</summary>
     public bool IsWrite { get; } = Array.Exists(jobs, static job => job.IsWrite);
 
+    /// <summary>True if all operations are plain reads, which note for themselves whether they need a commit.</summary>
+    public bool ReadsRecords { get; } = Array.TrueForAll(jobs, RecordCommands.IsRead);
+
+    /// <inheritdoc cref="BatchTry.SenderConfirms"/>
+    public bool SenderConfirms { get; set; }
+
     /// <summary>The time after which no operation begins, since its client may have given up.</summary>
     public Deadline BeginBy { get; set; }
 
@@ -44,7 +52,7 @@ internal sealed class Batch(Job[] jobs, bool isAlone, BatchReceipt receipt)
     /// <summary>True once its sender has given it up, and sent the next.</summary>
     public bool IsSuperseded { get; set; }
 
-    /// <summary>True unless all its operations have run while the log <see cref="EntryWriter.IsStuck"/>, and added nothing to it.</summary>
+    /// <summary>True if its operations may have made or seen an effect that is not committed.</summary>
     public bool NeedsCommit { get; set; }
 
     /// <summary>The times that it has spent here.</summary>
@@ -156,9 +164,17 @@ internal sealed class Batch(Job[] jobs, bool isAlone, BatchReceipt receipt)
     /// <summary>Adds a try that waits for the answer.</summary>
     public void Add(Completion<BatchAnswer> waiting) => _tries.Add(waiting);
 
-    /// <summary>Answers the tries that wait, once all that the operations have done and seen is confirmed.</summary>
-    public void Answer(long commit) =>
-        Answer(new BatchAnswer.Ran([.. Footprint.Append(jobs, _replies!)], commit) { Times = Times.AreLong ? Times : null });
+    /// <summary>Answers the tries that wait, once all that the operations have done and seen is committed.</summary>
+    public void Answer(long commit, bool isConfirmed)
+    {
+        Answer(new BatchAnswer.Ran([.. Footprint.Append(jobs, _replies!)], commit, isConfirmed) { Times = Times.AreLong ? Times : null });
+
+        // No budget counts the replies of a receipt, and a later try can read again.
+        if (!IsWrite && ReplyBytes > KeptReplyBytesMax && receipt.Batch == this)
+        {
+            receipt.Batch = null;
+        }
+    }
 
     /// <summary>Answers the tries that wait.</summary>
     public void Answer(BatchAnswer answer)

@@ -1,5 +1,4 @@
 using System.Buffers;
-using Toystore.Calls;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Bytes;
@@ -24,9 +23,18 @@ internal readonly record struct BatchTry(ulong Sender, long Number, Term Term, l
     /// <summary>The time limit of a batch that is sent alone, in request timeouts. It allows for a long script or a large load.</summary>
     public const int TimeoutsMax = 30;
 
+    /// <summary>
+    /// True if the sender is a voter that makes a majority with the leader. It can then confirm the term for reads when their replies come,
+    /// which saves the leader a round of messages.
+    /// </summary>
+    public bool SenderConfirms { get; init; }
+
     /// <summary>Reads what <see cref="Write"/> has written.</summary>
     public static BatchTry Read(ref ByteReader from) =>
-        new(from.U64(), from.Long(), from.Term(), from.Long(), from.Bool(), TimeSpan.FromTicks(from.Long()));
+        new(from.U64(), from.Long(), from.Term(), from.Long(), from.Bool(), TimeSpan.FromTicks(from.Long()))
+        {
+            SenderConfirms = from.Bool(),
+        };
 
     /// <summary>Writes the name.</summary>
     public void Write(ByteWriter to)
@@ -37,6 +45,7 @@ internal readonly record struct BatchTry(ulong Sender, long Number, Term Term, l
         to.Long(Known);
         to.Bool(IsAlone);
         to.Long(Spare.Ticks);
+        to.Bool(SenderConfirms);
     }
 }
 
@@ -80,17 +89,15 @@ internal abstract record BatchAnswer
     /// <summary>Encodes the answer for a peer.</summary>
     public PeerReply ToReply()
     {
-        var replies = this is Ran { Replies: var all } ? JobCodec.Encode(all) : default;
-        var bytes = new ArrayBufferWriter<byte>(replies.Length + 64);
+        if (this is Ran ran)
+        {
+            return new PeerReply.OfLog(JobCodec.Encode(ran.Replies, ran.WriteHeader));
+        }
+
+        var bytes = new ArrayBufferWriter<byte>();
         var to = new ByteWriter(bytes);
         switch (this)
         {
-            case Ran ran:
-                to.U8((byte)Kind.Ran);
-                to.Long(ran.Commit);
-                to.Counted(replies.Span);
-                ran.Times?.Write(to);
-                break;
             case Leads leads:
                 to.U8((byte)Kind.Leads);
                 to.U64(leads.Leader.Node.Value);
@@ -112,15 +119,30 @@ internal abstract record BatchAnswer
     private static Ran? ReadRan(ref ByteReader from)
     {
         var commit = from.Long();
-        var replies = JobCodec.DecodeReplies(from.Counted());
-        return replies is null ? null : new Ran(replies, commit) { Times = from.IsAtEnd ? null : LeaderTimes.Read(ref from) };
+        var isConfirmed = from.Bool();
+        var times = from.Bool() ? LeaderTimes.Read(ref from) : null;
+        var replies = JobCodec.DecodeReplies(from.Memory(from.Rest().Length));
+        return replies is null ? null : new Ran(replies, commit, isConfirmed) { Times = times };
     }
 
     /// <summary>The batch has run, and is committed. An operation that has not run has the reply <see cref="Reply.Skipped"/>.</summary>
-    public sealed record Ran(Reply[] Replies, long Commit) : BatchAnswer
+    /// <param name="Replies">The replies.</param>
+    /// <param name="Commit">The index up to which the log is committed.</param>
+    /// <param name="IsConfirmed">False if the replies count only if their sender confirms the term.</param>
+    public sealed record Ran(Reply[] Replies, long Commit, bool IsConfirmed) : BatchAnswer
     {
         /// <summary>The times that the leader has spent on it; null if they were short.</summary>
         public LeaderTimes? Times { get; init; }
+
+        /// <summary>Writes all but the replies.</summary>
+        public void WriteHeader(ByteWriter to)
+        {
+            to.U8((byte)Kind.Ran);
+            to.Long(Commit);
+            to.Bool(IsConfirmed);
+            to.Bool(Times is not null);
+            Times?.Write(to);
+        }
     }
 
     /// <summary>

@@ -65,15 +65,11 @@ internal sealed class BatchService(
 
         // PeerService on the other node passes this request to AnswerAsync.
         var digests = mayUseDigests ? _scripts.Choose(new NodeId(named.Term.Nonce), jobs) : null;
-        var encoded = jobs.Length == 0 ? default : JobCodec.Encode(jobs, digests);
-        var bytes = new ArrayBufferWriter<byte>(encoded.Length + 96);
-        var to = new ByteWriter(bytes);
-        to.U8(Direct);
-        named.Write(to);
-        to.Bytes(encoded.Span);
-        return BatchAnswer.Of(
-            await peers.CallAsync(via, now.Epoch, new PeerRequest.RunBatch(bytes.WrittenMemory), deadline, cancellationToken)
-        );
+        var bytes = Encode(named with { SenderConfirms = log.Confirms(named.Term) }, jobs, digests);
+        var answer = BatchAnswer.Of(await peers.CallAsync(via, now.Epoch, new PeerRequest.RunBatch(bytes), deadline, cancellationToken));
+
+        // A leader that has been replaced may have read its successor's records from the copies, beside older keys in its memory.
+        return answer is BatchAnswer.Ran { IsConfirmed: false } && !log.Confirms(named.Term) ? BatchAnswer.Interrupted.Instance : answer;
     }
 
     /// <summary>Answers another node.</summary>
@@ -104,6 +100,24 @@ internal sealed class BatchService(
             : from.IsAtEnd ? []
             : JobCodec.DecodeJobs(from.Rest(), _scripts);
         return (jobs is null ? BatchAnswer.NotTaken.Instance : await RunAsync(named, jobs, deadline)).ToReply();
+    }
+
+    private static ReadOnlyMemory<byte> Encode(BatchTry named, Job[] jobs, Dictionary<WordList, string>? digests)
+    {
+        if (jobs.Length > 0)
+        {
+            return JobCodec.Encode(jobs, digests, WriteHeader);
+        }
+
+        var bytes = new ArrayBufferWriter<byte>();
+        WriteHeader(new ByteWriter(bytes));
+        return bytes.WrittenMemory;
+
+        void WriteHeader(ByteWriter to)
+        {
+            to.U8(Direct);
+            named.Write(to);
+        }
     }
 
     private static Job WithOwnFootprint(Job job) => job.Footprint is null ? job : job with { Footprint = new Footprint() };

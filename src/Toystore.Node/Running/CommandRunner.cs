@@ -3,7 +3,6 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Logs;
 using Toystore.Node.Runtime;
-using Toystore.Tasks;
 
 namespace Toystore.Node.Running;
 
@@ -125,6 +124,7 @@ internal sealed class CommandRunner(
             default:
                 attempts.Queries ??= new QueryState(outcome.Needed.Results, attempts.Seed);
                 attempts.Query = AskAsync(batch.Jobs[index], outcome.Needed.Query, attempts.Queries);
+                log.WakeAfter(attempts.Query);
                 return null;
         }
     }
@@ -275,29 +275,15 @@ internal sealed class CommandRunner(
 
     private async Task<Reply?> AskAsync(Job job, Query query, QueryState state)
     {
-        try
+        // These ask the copies, which have to have all that memory has.
+        if (query is Query.MoreKeys or Query.AllKeys or Query.Counts or Query.UpToDate)
         {
-            // These ask the copies, which have to have all that memory has.
-            if (query is Query.MoreKeys or Query.AllKeys or Query.Counts or Query.UpToDate)
-            {
-                workspace.Flush();
-                behind.SealAll();
-                await behind.WhenStoredAsync();
-            }
-
-            await Task.Yield();
-            return await queries.RunAsync(job, query, state, Deadline.After(limits.Timeout, time));
+            workspace.Flush();
+            behind.SealAll();
+            await behind.WhenStoredAsync();
         }
-        finally
-        {
-            _ = WakeAsync();
-        }
-    }
 
-    // The loop must find the task completed.
-    private async Unawaited WakeAsync()
-    {
         await Task.Yield();
-        log.Wake();
+        return await queries.RunAsync(job, query, state, Deadline.After(limits.Timeout, time));
     }
 }

@@ -44,7 +44,9 @@ internal sealed class Cutter(
                 break;
             case Step.Streaming streaming when streaming.Until.HasPassed(time) || HaveWorkingOwnersPassed(streaming.End):
                 var now = cluster.Now;
-                _step = new Step.Reporting(streaming.Index, streaming.End, now, AskAsync(now));
+                var reports = AskAsync(now);
+                _step = new Step.Reporting(streaming.Index, streaming.End, now, reports);
+                log.WakeAfter(reports);
                 break;
             case Step.Reporting { Reports.IsCompleted: true } reporting:
                 AddCheckpoint(reporting);
@@ -75,7 +77,6 @@ internal sealed class Cutter(
         var deadline = Deadline.After(ReportWait, time);
         var owners = behind.Streams.Where(static stream => stream.IsWorking).Select(static stream => stream.Owner).ToList();
         var answers = await Task.WhenAll(owners.Select(owner => calls.AskAsync(owner, new OwnerRequest.Report(now.Epoch), deadline)));
-        log.Wake();
         return owners
             .Zip(answers)
             .Where(static each => each.Second is OwnerAnswer.Reported)

@@ -45,9 +45,11 @@ internal sealed class EntryWriter(ReplicatedLog log, Backlog backlog)
     private const int NumberBits = 40;
 
     private readonly Queue<(LogMark Mark, List<Action> Actions)> _unconfirmed = [];
-    private readonly Queue<(LogMark Mark, Action Action)> _awaitingTerm = [];
+    private readonly Queue<(LogMark Mark, List<Action> Actions)> _awaitingTerm = [];
     private ArrayBufferWriter<byte> _entry = new();
     private List<Action>? _actions;
+    private List<Action>? _termActions;
+    private bool _needsRound; // true if an action needs a majority to confirm the term
     private long _appendedBytes;
 
     /// <summary>The index at which the entry will begin.</summary>
@@ -144,41 +146,60 @@ internal sealed class EntryWriter(ReplicatedLog log, Backlog backlog)
     /// Runs an action once this entry and all before it are committed, and a majority has since confirmed that this node leads. It never
     /// runs if the term ends first.
     /// </summary>
-    public void WhenConfirmed(Action action) => (_actions ??= []).Add(action);
-
-    /// <summary>Runs an action once a majority has confirmed that this node leads, whatever becomes of the open entries.</summary>
-    public void WhenTermIsConfirmed(Action action)
+    public void WhenConfirmed(Action action)
     {
-        _awaitingTerm.Enqueue((log.Confirm() with { Index = log.Commit }, action));
-        log.Wake(); // a sole voter confirms at once
+        _needsRound = true;
+        WhenCommitted(action);
     }
 
-    /// <summary>Appends the entry, unless it is empty.</summary>
+    /// <summary>Runs an action once this entry and all before it are committed. Another node may be leading by then.</summary>
+    public void WhenCommitted(Action action) => (_actions ??= []).Add(action);
+
+    /// <summary>Runs an action once a majority has confirmed that this node leads, whatever becomes of the open entries.</summary>
+    public void WhenTermIsConfirmed(Action action) => (_termActions ??= []).Add(action);
+
+    /// <summary>Ends the turn: appends the entry, unless it is empty, and asks for the confirmations that its actions need.</summary>
     public void Finish()
     {
-        if (_entry.WrittenCount == 0 && _actions is null)
+        if (_entry.WrittenCount > 0 || _actions is not null)
         {
-            return;
+            Append();
         }
 
-        var mark = _entry.WrittenCount > 0 ? log.Append(_entry.WrittenMemory) : log.Confirm();
+        if (_termActions is not null)
+        {
+            _awaitingTerm.Enqueue((log.Confirm() with { Index = log.Commit }, _termActions));
+            _termActions = null;
+        }
+
+        RunReached(); // an action that needs no answer of a follower would wait for the next turn
+    }
+
+    /// <summary>Runs the actions whose entries are confirmed.</summary>
+    public void RunConfirmed()
+    {
+        RunReached();
+        IsStuck = CommittedBefore > 0 && log.LacksDisks;
+    }
+
+    private void Append()
+    {
+        var mark =
+            _entry.WrittenCount > 0 ? log.Append(_entry.WrittenMemory)
+            : _needsRound ? log.Confirm()
+            : log.MarkEntries();
         _unconfirmed.Enqueue((mark, _actions ?? []));
         _actions = null;
+        _needsRound = false;
         _appendedBytes += _entry.WrittenCount;
         _entry.ResetWrittenCount();
         if (_entry.Capacity > KeptBytesMax)
         {
             _entry = new ArrayBufferWriter<byte>();
         }
-
-        if (log.HasReached(mark))
-        {
-            log.Wake(); // a sole voter confirms a read at once
-        }
     }
 
-    /// <summary>Runs the actions whose entries are confirmed.</summary>
-    public void RunConfirmed()
+    private void RunReached()
     {
         while (_unconfirmed.TryPeek(out var first) && log.HasReached(first.Mark))
         {
@@ -190,10 +211,8 @@ internal sealed class EntryWriter(ReplicatedLog log, Backlog backlog)
         while (_awaitingTerm.TryPeek(out var first) && log.HasReached(first.Mark))
         {
             _awaitingTerm.Dequeue();
-            first.Action();
+            first.Actions.ForEach(static action => action());
         }
-
-        IsStuck = CommittedBefore > 0 && log.LacksDisks;
     }
 
     private ByteWriter Begin(EntryItem item)

@@ -19,8 +19,8 @@ internal sealed class GetRunner(CurrentCluster cluster, HotKeys keys, KeyLoader 
     private readonly byte[] _record = new byte[RecordFormat.SmallBytesMax];
     private readonly List<Key> _keys = [];
 
-    /// <summary>Returns the reply; null if it has to wait for loads. <paramref name="mayWait"/>: false to leave such keys unread.</summary>
-    public Reply? Run(ReadOnlyMemory<byte> request, UnixTime now, bool mayWait)
+    /// <summary>Returns the reply; null if it has to wait for loads. A batch that is alone leaves such keys unread instead.</summary>
+    public Reply? Run(ReadOnlyMemory<byte> request, UnixTime now, Batch batch)
     {
         ReadKeys(request);
         _reply.ResetWrittenCount();
@@ -50,6 +50,7 @@ internal sealed class GetRunner(CurrentCluster cluster, HotKeys keys, KeyLoader 
 
             if (loader.TryLoadRecord(hot) && hot.HeadAt(now) is null)
             {
+                batch.NeedsCommit |= !keys.IsCommitted(hot);
                 var value = Presentation.OneValue(hot.Record, now);
                 Write(to, value.GetValueOrDefault().Bytes.Span, isThere: value is not null);
             }
@@ -61,7 +62,7 @@ internal sealed class GetRunner(CurrentCluster cluster, HotKeys keys, KeyLoader 
         }
 
         _keys.Clear();
-        return isLoading && mayWait ? null : new Reply.Bulk(_reply.WrittenSpan.ToArray());
+        return isLoading && !batch.IsAlone ? null : new Reply.Bulk(_reply.WrittenSpan.ToArray());
     }
 
     private static void Write(ByteWriter to, ReadOnlySpan<byte> value, bool isThere)

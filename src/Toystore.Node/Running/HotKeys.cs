@@ -65,8 +65,11 @@ internal sealed class HotKeys(
         return hot;
     }
 
+    /// <summary>True if all effects of a key are committed.</summary>
+    public bool IsCommitted(HotKey hot) => hot.Index < entries.CommittedBefore;
+
     /// <summary>True if a key has an effect that is not committed, while the log <see cref="EntryWriter.IsStuck"/>.</summary>
-    public bool IsInDoubt(HotKey hot) => entries.IsStuck && hot.Index >= entries.CommittedBefore;
+    public bool IsInDoubt(HotKey hot) => entries.IsStuck && !IsCommitted(hot);
 
     /// <summary>Returns the position that an owner needs to answer for a key that is not in memory.</summary>
     public long NeededIn(Slot slot) => _needed[slot];

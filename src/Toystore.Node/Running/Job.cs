@@ -62,7 +62,7 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     public OperationTimes? Times { get; set; }
 
     /// <summary>The time after which the job must not begin, if its caller has its own; otherwise null. Not sent.</summary>
-    public Deadline? Deadline { get; init; }
+    public Deadline? Deadline { get; set; }
 
     /// <summary>True for a write that does not depend on what its keys hold, or a step of one. Not sent.</summary>
     public bool Overwrites

@@ -17,6 +17,7 @@ internal static class JobCodec
     /// <summary>The size limit for the jobs or replies in one frame, in bytes.</summary>
     public const int BytesMax = 100 << 20;
 
+    private const int HeaderBytesMax = 128; // a message usually has a shorter one before its jobs or replies
     private const int BytesBesideWords = 64; // of a usual batch
     private const int BytesOfJob = 8; // beside its commands
     private const int BytesOfCommand = 16; // beside the words of a usual one
@@ -66,13 +67,21 @@ internal static class JobCodec
     }
 
     /// <summary>Encodes jobs. <paramref name="digests"/>: sent instead of script sources (<see cref="ScriptDigests"/>).</summary>
-    public static ReadOnlyMemory<byte> Encode(Job[] jobs, Dictionary<WordList, string>? digests = null)
+    public static ReadOnlyMemory<byte> Encode(
+        Job[] jobs,
+        Dictionary<WordList, string>? digests = null,
+        Action<ByteWriter>? writeHeader = null
+    )
     {
         var saved = digests?.Sum(static each => each.Key[1].Length - each.Value.Length) ?? 0;
         var bytes = new ArrayBufferWriter<byte>(
-            BytesBesideWords + (int)jobs.Sum(static job => job.Bytes + BytesOfJob + (BytesOfCommand * job.Commands.Count)) - saved
+            HeaderBytesMax
+                + BytesBesideWords
+                + (int)jobs.Sum(static job => job.Bytes + BytesOfJob + (BytesOfCommand * job.Commands.Count))
+                - saved
         );
         var to = new ByteWriter(bytes);
+        writeHeader?.Invoke(to);
         to.Count(jobs.Length);
         foreach (var job in jobs)
         {
@@ -98,7 +107,7 @@ internal static class JobCodec
     }
 
     /// <summary>Encodes replies. A reply that is too large by itself becomes an error; the leader limits the total of the rest.</summary>
-    public static ReadOnlyMemory<byte> Encode(IReadOnlyList<Reply> replies)
+    public static ReadOnlyMemory<byte> Encode(IReadOnlyList<Reply> replies, Action<ByteWriter>? writeHeader = null)
     {
         var size = SizeBound(replies, each: 0);
         if (size > BytesMax)
@@ -107,8 +116,9 @@ internal static class JobCodec
             size = SizeBound(replies, each: 0);
         }
 
-        var bytes = new ArrayBufferWriter<byte>((int)size + BytesBesideWords); // growing would take thrice the memory
+        var bytes = new ArrayBufferWriter<byte>(HeaderBytesMax + (int)size + BytesBesideWords); // growing would take thrice the memory
         var to = new ByteWriter(bytes);
+        writeHeader?.Invoke(to);
         to.Count(replies.Count);
         foreach (var reply in replies)
         {

@@ -58,7 +58,10 @@ internal sealed class LongRuns(
         }
 
         _beganAt = time.GetTimestamp();
-        _run = (batch, index, RunAsync(batch.Jobs[index], batch.AttemptsOf(index)!, check));
+        var attempts = batch.AttemptsOf(index)!;
+        var running = runAside(() => Run(batch.Jobs[index], attempts, check));
+        _run = (batch, index, running);
+        log.WakeAfter(running);
     }
 
     /// <summary>Logs the effects of an operation that has ended, and gives its keys back. Returns null if none has ended.</summary>
@@ -84,18 +87,6 @@ internal sealed class LongRuns(
         keys.End();
         keys.Clear();
         return (batch, index, _outcome, effects is not null);
-    }
-
-    private async Task RunAsync(Job job, Attempts attempts, Func<Keyspace, Reply, Reply> check)
-    {
-        try
-        {
-            await runAside(() => Run(job, attempts, check));
-        }
-        finally
-        {
-            log.Wake();
-        }
     }
 
     private void Run(Job job, Attempts attempts, Func<Keyspace, Reply, Reply> check)

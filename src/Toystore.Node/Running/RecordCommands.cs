@@ -23,8 +23,21 @@ internal static class RecordCommands
     /// <summary>True for the request of <see cref="ReadToCopy"/>.</summary>
     public static bool IsToCopy(WordList read) => read[2].Span.SequenceEqual("copy"u8);
 
+    /// <summary>
+    /// Returns <see cref="NodeCommands.Read"/> for a caller that has a copy. For a large container that the owners should have, the reply is
+    /// an array with only its digest.
+    /// </summary>
+    public static Job ReadAsOwner(Key key) => JobOf(Words.Of(NodeCommands.Read, key, "owner"));
+
+    /// <summary>True for the request of <see cref="ReadAsOwner"/>.</summary>
+    public static bool IsOfOwner(WordList read) => read[2].Span.SequenceEqual("owner"u8);
+
     /// <summary>Returns <see cref="NodeCommands.Values"/>.</summary>
     public static Job Values(ReadOnlyMemory<byte> keys) => JobOf(Words.Of(NodeCommands.Values, keys));
+
+    /// <summary>True for <see cref="NodeCommands.Read"/> and <see cref="NodeCommands.Values"/>.</summary>
+    public static bool IsRead(Job job) =>
+        !job.IsTransaction && Job.CommandOf(job.Commands[0]).Name is NodeCommands.Read or NodeCommands.Values;
 
     /// <summary>Returns <see cref="NodeCommands.Write"/>.</summary>
     public static Job Write(PeerRequest.CoordinateWrite write) =>

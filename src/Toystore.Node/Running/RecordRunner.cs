@@ -34,8 +34,8 @@ internal sealed class RecordRunner(
         return Job.CommandOf(request).Name switch
         {
             NodeCommands.Read or NodeCommands.Write when cluster.Now.IsLocal(request.Word(1)) => Execution.JustLocal,
-            NodeCommands.Read => Read(request),
-            NodeCommands.Values => gets.Run(request[1], workspace.Now, mayWait: !batch.IsAlone),
+            NodeCommands.Read => Read(request, batch),
+            NodeCommands.Values => gets.Run(request[1], workspace.Now, batch),
             NodeCommands.Write => Write(request),
             NodeCommands.Sync => Sync(request),
             NodeCommands.Barrier => Barrier(),
@@ -45,7 +45,7 @@ internal sealed class RecordRunner(
         };
     }
 
-    private Reply? Read(WordList request)
+    private Reply? Read(WordList request, Batch batch)
     {
         if (
             !request.TryKey(1, out var key)
@@ -68,7 +68,7 @@ internal sealed class RecordRunner(
         }
 
         // A later read of the log must not miss what a quorum read has shown.
-        if (hot.Record.Merge(seen).Digest != hot.Record.Digest)
+        if (request.Count > 3 && hot.Record.Merge(seen).Digest != hot.Record.Digest)
         {
             if (!HasPresentStamp(request, word: 2))
             {
@@ -78,7 +78,11 @@ internal sealed class RecordRunner(
             Merge(key, seen);
         }
 
-        return new Reply.Bulk(RecordCommands.BytesOf(hot.Record));
+        batch.NeedsCommit |= !keys.IsCommitted(hot);
+        var isStoredAndLarge = hot.Bytes > GatheredGets.ValueBytesMax && hot.Number <= behind.Delivered[hot.Slot];
+        return isStoredAndLarge && RecordCommands.IsOfOwner(request)
+            ? new Reply.Array([Reply.Of((long)hot.Record.Digest)])
+            : new Reply.Bulk(RecordCommands.BytesOf(hot.Record));
     }
 
     private Reply? Write(WordList request)

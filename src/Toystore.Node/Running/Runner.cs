@@ -32,7 +32,7 @@ internal sealed class Runner(
     /// <summary>Adds a batch that has operations left to run.</summary>
     public void Add(Batch batch) => _running.Add(batch);
 
-    /// <summary>Runs what can run now. Returns the time at which a parked operation has waited long enough.</summary>
+    /// <summary>Runs what can run now. Returns the time at which there is more to do, unless a message comes first.</summary>
     public Deadline? Work()
     {
         if (longRuns.TakeResult() is var (ended, index, outcome, hasChanged) && commands.Conclude(ended, index, outcome) is { } reply)
@@ -59,13 +59,21 @@ internal sealed class Runner(
             {
                 var bytesBefore = entries.Bytes;
                 Run(batch, endAt);
-                batch.NeedsCommit |= !entries.IsStuck || entries.Bytes > bytesBefore;
+
+                // While the log is stuck, keys with open effects cannot be used. Otherwise any command may have seen one.
+                batch.NeedsCommit |= !batch.ReadsRecords && (!entries.IsStuck || entries.Bytes > bytesBefore);
             }
 
             if (!batch.IsFinished)
             {
                 var isHeldBack = batch.IsWrite && behind.IsBehind;
                 due = WriteBehind.Earlier(due, isHeldBack ? batch.BeginBy : WriteBehind.Earlier(batch.ParkedUntil, batch.BeginBy));
+
+                // The alarm goes on with the rest. Waking the loop would begin the next turn before its thread has served any socket.
+                if (endAt.HasPassed(time))
+                {
+                    due = endAt;
+                }
             }
         }
 
@@ -83,19 +91,28 @@ internal sealed class Runner(
     public void AnswerWhenConfirmed(Batch batch)
     {
         var finishedAt = time.GetTimestamp();
-        if (batch.NeedsCommit || !entries.IsStuck)
+        var isLeftToSender = batch is { SenderConfirms: true, IsWrite: false };
+        var needsCommit = batch.NeedsCommit || entries.CommittedBefore == 0;
+        switch (needsCommit, isLeftToSender)
         {
-            entries.WhenConfirmed(Answer);
-        }
-        else
-        {
-            entries.WhenTermIsConfirmed(Answer);
+            case (true, false):
+                entries.WhenConfirmed(Answer);
+                break;
+            case (true, true):
+                entries.WhenCommitted(Answer);
+                break;
+            case (false, false):
+                entries.WhenTermIsConfirmed(Answer);
+                break;
+            case (false, true):
+                Answer();
+                break;
         }
 
         void Answer()
         {
             batch.Times.Disk = batch.IsWrite ? time.GetElapsedTime(finishedAt) : TimeSpan.Zero;
-            batch.Answer(log.Commit);
+            batch.Answer(log.Commit, isConfirmed: !isLeftToSender);
         }
     }
 
@@ -117,7 +134,6 @@ internal sealed class Runner(
             }
             else if (job.IsScriptOrTransaction && endAt.HasPassed(time))
             {
-                log.Wake();
                 LogReplies(batch);
                 return;
             }

@@ -69,7 +69,7 @@ internal sealed class Tenure(
         announcer.SealWatched();
         due = WriteBehind.Earlier(due, behind.Seal());
         cutter.Work();
-        Evict();
+        due = WriteBehind.Earlier(due, Evict());
         entries.Finish();
         if (entries.CommittedBefore > 0)
         {
@@ -114,6 +114,7 @@ internal sealed class Tenure(
 
         var isNew = receipt.Batch is null;
         var batch = receipt.Batch ??= new Batch(jobs, named.IsAlone, receipt);
+        batch.SenderConfirms = named.SenderConfirms;
         batch.Deadline = deadline;
         batch.BeginBy = Deadline.After(deadline.Remaining(clock) - named.Spare, clock);
         batch.Add(waiting);
@@ -128,7 +129,8 @@ internal sealed class Tenure(
         }
     }
 
-    private void Evict()
+    // Returns the time at which to go on; null if the sweep is over.
+    private Deadline? Evict()
     {
         if (_nextSweep.HasPassed(clock))
         {
@@ -136,9 +138,6 @@ internal sealed class Tenure(
             keys.BeginSweep();
         }
 
-        if (keys.Sweep())
-        {
-            log.Wake();
-        }
+        return keys.Sweep() ? Deadline.After(TimeSpan.Zero, clock) : null;
     }
 }

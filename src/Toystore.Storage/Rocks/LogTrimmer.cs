@@ -7,7 +7,11 @@ namespace Toystore.Storage.Rocks;
 /// Keeps the log of a shard short. When a file of the log is full, all unsaved records are saved in the background. That file is deleted
 /// once the database has them in sorted files, or the next file has them again.
 /// </summary>
-/// <remarks>The lock <c>writing</c> is held by <see cref="GroupWriter"/> for each group, and here to act between two groups.</remarks>
+/// <remarks>
+/// The segments of a replicated log are removed within seconds. A full file with many of them waits for that, unless the next file fills up
+/// first. Otherwise nearly every entry would be sorted, compressed and compacted on its way to being deleted.
+/// <para>The lock <c>writing</c> is held by <see cref="GroupWriter"/> for each group, and here to act between two groups.</para>
+/// </remarks>
 internal sealed class LogTrimmer(
     ShardDatabase database,
     Tuning tuning,
@@ -33,21 +37,25 @@ internal sealed class LogTrimmer(
     // The more keys are in use, the longer it takes until they are written again, which is what deferring saves. A start has to replay it.
     private long LogBytesMax => Math.Max(tuning.LogBytesMin, Math.Min(LogBytesMost, 4 * records.UnsavedBytes));
 
+    // True while the full file has so many segments that it is better to wait for their removal than to save them.
+    private bool AwaitsRemovals => votes.OlderBytes > tuning.LogBytesMin / 16;
+
     /// <summary>Begins to save all records in the background if the file of the log is full, or the table is crowded.</summary>
     public void SaveIfDue()
     {
-        if (database.Log!.Length >= LogBytesMax || records.IsCrowded)
+        var log = database.Log!;
+        if (log.Length >= LogBytesMax || records.IsCrowded || (log.Full is not null && !AwaitsRemovals))
         {
-            BeginToSaveAll(trimsLog: database.Log.Length >= tuning.LogBytesMin, Tombstones.Spare);
+            BeginToSave(TryTakeNextStep);
         }
     }
 
     /// <summary>Gives back the room that the log takes, unless that is little. For the thread that holds the write lock only.</summary>
     public void TrimLog()
     {
-        if (database.Log?.Length >= tuning.LogBytesMin / 16)
+        if (database.Log is { } log && (log.Length >= tuning.LogBytesMin / 16 || log.Full is not null))
         {
-            BeginToSaveAll(trimsLog: true, Tombstones.Save);
+            BeginToSave(() => TryTrimLog(Tombstones.Save));
         }
     }
 
@@ -105,7 +113,7 @@ internal sealed class LogTrimmer(
         {
             lock (_trimming)
             {
-                return health.Trouble is null && (database.Log!.Length == 0 || TryTrimLog(tombstones));
+                return health.Trouble is null && TryTrimLog(tombstones);
             }
         }
         catch (Exception problem) when (ShardLog.IsOfDisk(problem))
@@ -114,28 +122,21 @@ internal sealed class LogTrimmer(
         }
     }
 
-    private void BeginToSaveAll(bool trimsLog, Tombstones tombstones)
+    private void BeginToSave(Func<bool> save)
     {
         if (!Volatile.Read(ref _isSavingAll))
         {
-            database.RunInBackground(ref _isSavingAll, () => SaveAll(trimsLog, tombstones));
+            database.RunInBackground(ref _isSavingAll, () => Save(save));
         }
     }
 
-    private void SaveAll(bool trimsLog, Tombstones tombstones)
+    private void Save(Func<bool> save)
     {
         try
         {
             lock (_trimming)
             {
-                if (trimsLog)
-                {
-                    TryTrimLog(tombstones);
-                }
-                else
-                {
-                    TrySaveAll(Tombstones.Save);
-                }
+                _ = save();
             }
         }
         catch (Exception problem) when (ShardLog.IsOfDisk(problem))
@@ -153,19 +154,37 @@ internal sealed class LogTrimmer(
     private bool TrySaveAll(Tombstones tombstones) =>
         names.TrySaveAll(tombstones) && saver.TrySave(SlotRange.All, mayCut: true, tombstones);
 
-    private bool TryTrimLog(Tombstones tombstones)
+    private bool TryTakeNextStep()
     {
-        if (SwitchLog() is not { } full)
+        var log = database.Log!;
+        if (log.Full is null && log.Length < tuning.LogBytesMin)
+        {
+            return TrySaveAll(Tombstones.Save);
+        }
+
+        if (log.Full is null && !TrySwitchLog())
         {
             return false;
         }
 
+        var mayWait = AwaitsRemovals && log.Length < LogBytesMax && !records.IsCrowded;
+        return mayWait || TryDeleteFull(Tombstones.Spare);
+    }
+
+    private bool TryTrimLog(Tombstones tombstones)
+    {
+        var log = database.Log!;
+        return (log.Full is null || TryDeleteFull(tombstones)) && (log.Length == 0 || (TrySwitchLog() && TryDeleteFull(tombstones)));
+    }
+
+    private bool TryDeleteFull(Tombstones tombstones)
+    {
         // Carried records are in no sorted file, and neither are the removals that have made it needless to save others. So the log is
         // synced even if there is nothing to flush.
         Func<bool>[] steps =
         [
             () => TrySaveAll(tombstones),
-            votes.TrySave,
+            votes.TrySaveOlder,
             TryCarrySpared,
             () => !health.Fails(database.Flush()),
             TrySyncLog,
@@ -180,13 +199,12 @@ internal sealed class LogTrimmer(
         }
 
         tuning.BetweenTrimSteps?.Invoke();
-        database.Log!.Delete(full);
+        database.Log!.DeleteFull();
         tuning.BetweenTrimSteps?.Invoke();
         return true;
     }
 
-    // Returns the path of the file that is full; null after a failure.
-    private string? SwitchLog()
+    private bool TrySwitchLog()
     {
         var next = database.Log!.CreateNext();
         database.SyncAhead();
@@ -195,12 +213,18 @@ internal sealed class LogTrimmer(
             database.SyncLog();
             if (health.Trouble is null)
             {
-                return database.Log.SwitchTo(next);
+                database.Log.SwitchTo(next);
+                lock (saver.Saving)
+                {
+                    votes.NoteNextFile();
+                }
+
+                return true;
             }
         }
 
         next.File.Dispose();
-        return null;
+        return false;
     }
 
     // Logs the tombstones that were spared again. No group is under way meanwhile, so the log gets the latest record of each key.

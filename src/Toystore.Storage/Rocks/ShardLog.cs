@@ -41,6 +41,13 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
     /// <summary>The length of the current file.</summary>
     public long Length => Volatile.Read(ref _length);
 
+    /// <summary>The path of the file before the current one; null if there is none.</summary>
+    public string? Full
+    {
+        get => Volatile.Read(ref field);
+        private set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>The number of bytes that the next sync has to write, roughly.</summary>
     public long UnsyncedBytes => Length - Volatile.Read(ref _lengthSynced);
 
@@ -160,10 +167,8 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
         }
     }
 
-    /// <summary>
-    /// Goes on in the next file, and returns the path of the one before. That one has to be synced, so that no crash leaves a gap.
-    /// </summary>
-    public string SwitchTo(Segment next)
+    /// <summary>Goes on in the next file. The current one has to be synced, so that no crash leaves a gap.</summary>
+    public void SwitchTo(Segment next)
     {
         lock (_syncing)
         {
@@ -173,16 +178,17 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
             _lengthSynced = 0;
             _zerosEnd = 0;
             full.File.Dispose();
-            return full.Path;
+            Full = full.Path;
         }
     }
 
-    /// <summary>Deletes a file for good: if a power cut brought it back, its changes would be replayed over later ones.</summary>
+    /// <summary>Deletes <see cref="Full"/> for good: if a power cut brought it back, its changes would be replayed over later ones.</summary>
     /// <exception cref="IOException">The disk refused.</exception>
-    public void Delete(string path)
+    public void DeleteFull()
     {
-        File.Delete(path);
+        File.Delete(Full!);
         DirectorySync.Sync(directory);
+        Full = null;
     }
 
     /// <summary>True if an exception reports what the system refused. A file over the limit of the process is out of range.</summary>

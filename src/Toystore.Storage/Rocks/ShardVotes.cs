@@ -11,13 +11,20 @@ internal sealed class ShardVotes(ShardDatabase database, RecordSaver saver, Shar
 {
     private const int NewVotesMax = 16; // of a group. Each costs a lookup, and larger groups are promises, which stay
 
-    private readonly UnsavedVotes _votes = new();
+    private UnsavedVotes _votes = new();
+    private UnsavedVotes _older = new(); // those from before the log's current file
 
     /// <summary>True if no vote is unsaved.</summary>
-    public bool IsEmpty => _votes.IsEmpty;
+    public bool IsEmpty => _votes.IsEmpty && _older.IsEmpty;
+
+    /// <summary>The size of the unsaved votes from before the log's current file, in bytes. Needs no lock, since it is only a hint.</summary>
+    public long OlderBytes => _older.Bytes;
 
     /// <summary>True if a key has an unsaved vote.</summary>
-    public bool Has(in StoreKey key) => _votes.Has(key);
+    public bool Has(in StoreKey key) => _votes.Has(key) || _older.Has(key);
+
+    /// <summary>Notes that the log has gone on in its next file. The votes of the one before the last must be saved.</summary>
+    public void NoteNextFile() => (_votes, _older) = (_older, _votes);
 
     /// <summary>True if all votes that a group writes are new, and fit into memory.</summary>
     [SkipLocalsInit]
@@ -37,7 +44,7 @@ internal sealed class ShardVotes(ShardDatabase database, RecordSaver saver, Shar
 
                 count++;
                 bytes += change.Bytes.Length;
-                var fits = count <= NewVotesMax && _votes.HasRoomFor(bytes, areSegments: request.Batch.HasOnlyNewKeys);
+                var fits = count <= NewVotesMax && _votes.HasRoomFor(_older.Bytes + bytes, areSegments: request.Batch.HasOnlyNewKeys);
                 if (!fits || (!request.Batch.HasOnlyNewKeys && database.MayBeThere(StoreKeyBytes.Write(change.Key, buffer))))
                 {
                     return false;
@@ -58,6 +65,7 @@ internal sealed class ShardVotes(ShardDatabase database, RecordSaver saver, Shar
             if (change.Key.Area == StoreArea.Votes && share.Has(change.Key.Slot))
             {
                 _votes.Remove(change.Key);
+                _older.Remove(change.Key);
                 if (areKept && !change.Delete)
                 {
                     _votes.Add(change.Key, change.Bytes.Span);
@@ -67,20 +75,10 @@ internal sealed class ShardVotes(ShardDatabase database, RecordSaver saver, Shar
     }
 
     /// <summary>Saves all unsaved votes; false if the database refuses.</summary>
-    public bool TrySave()
-    {
-        lock (saver.Saving)
-        {
-            if (saver.TryWrite(_votes))
-            {
-                _votes.Clear();
-                return true;
-            }
-        }
+    public bool TrySave() => TrySave(olderOnly: false);
 
-        health.NoteStuck();
-        return false;
-    }
+    /// <summary>Saves the votes from before the log's current file; false if the database refuses.</summary>
+    public bool TrySaveOlder() => TrySave(olderOnly: true);
 
     /// <summary>Saves all unsaved votes.</summary>
     /// <exception cref="StoreException">The database refuses them.</exception>
@@ -93,5 +91,34 @@ internal sealed class ShardVotes(ShardDatabase database, RecordSaver saver, Shar
     }
 
     /// <summary>Forgets the unsaved votes, which the log gives back. Needs no lock, since the database is closed.</summary>
-    public void NoteClosed() => _votes.Clear();
+    public void NoteClosed()
+    {
+        _votes.Clear();
+        _older.Clear();
+    }
+
+    private bool TrySave(bool olderOnly)
+    {
+        lock (saver.Saving)
+        {
+            if (TryWrite(_older) && (olderOnly || TryWrite(_votes)))
+            {
+                return true;
+            }
+        }
+
+        health.NoteStuck();
+        return false;
+    }
+
+    private bool TryWrite(UnsavedVotes votes)
+    {
+        var isWritten = saver.TryWrite(votes);
+        if (isWritten)
+        {
+            votes.Clear();
+        }
+
+        return isWritten;
+    }
 }

@@ -14,13 +14,15 @@ internal sealed unsafe class UnsavedVotes
     private const int OverheadBytes = 128;
 
     private readonly Dictionary<StoreKey, (nint Start, int Length)> _records = []; // in native memory
-    private long _bytes;
+
+    /// <summary>The memory that the records take, in bytes.</summary>
+    public long Bytes { get; private set; }
 
     /// <summary>True if there is no record.</summary>
     public bool IsEmpty => _records.Count == 0;
 
     /// <summary>True if so many more bytes fit.</summary>
-    public bool HasRoomFor(long bytes, bool areSegments) => _bytes + bytes <= (areSegments ? SegmentBytesMax : BytesMax);
+    public bool HasRoomFor(long bytes, bool areSegments) => Bytes + bytes <= (areSegments ? SegmentBytesMax : BytesMax);
 
     /// <summary>True if a key has a record here.</summary>
     public bool Has(in StoreKey key) => _records.ContainsKey(key);
@@ -31,7 +33,7 @@ internal sealed unsafe class UnsavedVotes
         var copy = NativeMemory.Alloc((nuint)record.Length);
         record.CopyTo(new Span<byte>(copy, record.Length));
         _records.Add(key with { Key = Key.From(key.Key.Span.ToArray()) }, ((nint)copy, record.Length));
-        _bytes += OverheadBytes + record.Length;
+        Bytes += OverheadBytes + record.Length;
     }
 
     /// <summary>Forgets the record of a key, if it has one.</summary>
@@ -40,7 +42,7 @@ internal sealed unsafe class UnsavedVotes
         if (_records.Remove(key, out var record))
         {
             NativeMemory.Free((void*)record.Start);
-            _bytes -= OverheadBytes + record.Length;
+            Bytes -= OverheadBytes + record.Length;
         }
     }
 
@@ -62,6 +64,6 @@ internal sealed unsafe class UnsavedVotes
         }
 
         _records.Clear();
-        _bytes = 0;
+        Bytes = 0;
     }
 }

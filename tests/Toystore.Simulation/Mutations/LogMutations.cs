@@ -37,6 +37,30 @@ internal static class LogMutations
             From = Bank,
         },
         new(
+            "log-reads-open-effects",
+            "A plain read is answered although the last write of its key is not committed.",
+            new Edit(
+                "src/Toystore.Node/Running/HotKeys.cs",
+                "=> hot.Index < entries.CommittedBefore",
+                "=> IsPlanted || hot.Index < entries.CommittedBefore"
+            )
+        )
+        {
+            From = Order,
+        },
+        new(
+            "log-sender-confirms-any-term",
+            "Every sender confirms its reads, whichever leader it follows.",
+            new Edit(
+                "src/Toystore.Node/Logs/ReplicatedLog.cs",
+                "=> _confirmable?.Term == term",
+                "=> IsPlanted || _confirmable?.Term == term"
+            )
+        )
+        {
+            From = Order,
+        },
+        new(
             "log-ignores-receipts",
             "A new leader runs a batch again whose replies the log has.",
             new Edit(

@@ -66,6 +66,42 @@ public sealed class ShortLivedRecordsTests : IDisposable
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_full_file_of_the_log_waits_for_the_removal_of_its_segments_until_the_next_file_is_full(bool areRemoved)
+    {
+        await using var store = Open(_temporary["store"]);
+        var model = new ModelledStore(store);
+        await model.Put(StoreKey.Data("first")).WriteAsync(); // a store defers no write before it has marked its names
+        var segments = Enumerable.Range(0, 10).Select(Vote).ToList();
+        segments.ForEach(segment => model.Put(segment, 10_000));
+        await model.WriteAsync();
+        await FillLogAsync(model);
+        while (LogFiles() < 2)
+        {
+            await model.Remove(Vote(-1)).WriteAsync();
+        }
+
+        await AssertSurvivesKillAsync(model);
+        Assert.Equal(0, Trims);
+        if (areRemoved)
+        {
+            segments.ForEach(segment => model.Remove(segment));
+        }
+        else
+        {
+            await FillLogAsync(model);
+        }
+
+        while (Trims == 0)
+        {
+            await model.Remove(Vote(-1)).WriteAsync();
+        }
+
+        Assert.Equal(areRemoved, SortedBytes() < 50_000);
+    }
+
+    [Theory]
     [InlineData(1, 64 << 10)]
     [InlineData(2, 1 << 20)]
     [InlineData(3, 24 << 20)]
@@ -237,6 +273,11 @@ public sealed class ShortLivedRecordsTests : IDisposable
         );
         Assert.Equal(Describe(model.Records), Describe(await ReadAllAsync(crashed)));
     }
+
+    private int LogFiles() =>
+        Directory
+            .EnumerateFiles(_temporary["store"], "*.log", SearchOption.AllDirectories)
+            .Count(static file => new FileInfo(file).Length > 0);
 
     private long SortedBytes() =>
         new DirectoryInfo(_temporary["store"]).EnumerateFiles("*.sst", SearchOption.AllDirectories).Sum(static file => file.Length);

@@ -46,6 +46,21 @@ public sealed class WaitingTests
             }
         });
 
+    [Fact]
+    [Slow]
+    public void Waits_for_thousands_of_keys_leave_half_of_the_link_to_other_operations_and_are_still_served() =>
+        LogWorld.Run(async cluster =>
+        {
+            var keys = Enumerable.Range(0, 4500).Select(static number => $"reply:{number}").ToList();
+            var popping = cluster.SessionAt(1).CallAsync($"blpop {string.Join(' ', keys)} 0");
+            await cluster.PassAsync(5000);
+            var polls = CountBatches(cluster.Link(1, 0));
+            await cluster.PassAsync(1000); // each poll is held for so long
+            Assert.InRange(polls.Count, 1, 2048);
+            await cluster.AskAsync(2, "rpush reply:4499 x");
+            Assert.Equal("[reply:4499 x]", await popping);
+        });
+
     [Theory]
     [InlineData("blpop {t} 0")]
     [InlineData("xread block 0 streams {t} $")]

@@ -2,6 +2,8 @@ using Toystore.Core.Placement;
 using Toystore.Node.Changes;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Running;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tests.Core.Placement;
 using Toystore.Tests.Node.Collections;
@@ -74,6 +76,55 @@ public sealed class TakeoverTests
             Assert.Equal("OK", await cluster.AskAsync(1, "set k new"));
             cluster.Heal();
             Assert.Equal("new", await reading);
+        });
+
+    [Fact]
+    public void A_sender_that_has_left_the_term_drops_the_replies_that_it_was_to_confirm() =>
+        LogWorld.Run(async cluster =>
+        {
+            Task<BatchAnswer> ReadAsync(long number) =>
+                cluster
+                    .Nodes[1]
+                    .Engine.Batches.SendAsync(
+                        cluster.Nodes[0].Id,
+                        cluster.NewTry() with
+                        {
+                            Number = number,
+                        },
+                        [RecordCommands.Read("k", stamp: 0, seen: null)],
+                        mayUseDigests: false,
+                        Deadline.After(TimeSpan.FromSeconds(10), cluster.Time),
+                        CancellationToken.None
+                    )
+                    .AsTask();
+
+            Assert.False(Assert.IsType<BatchAnswer.Ran>(await ReadAsync(1)).IsConfirmed);
+
+            // The leader runs the read after 2 s, and its reply comes after 4 s. The others have elected its successor in between.
+            cluster.Link(1, 0).Distance = TimeSpan.FromSeconds(2);
+            var reading = ReadAsync(2);
+            await cluster.PassAsync(2100);
+            cluster.Link(0, 1).Rule = cluster.Link(0, 2).Rule = static _ => Passage.LoseRequest;
+            Assert.IsType<BatchAnswer.Interrupted>(await reading);
+        });
+
+    [Fact]
+    public void A_voter_whose_loop_or_write_runs_out_of_memory_goes_on_voting() =>
+        TestCluster.Run(async cluster =>
+        {
+            await cluster.PassAsync(3000);
+            Assert.Equal("1", await cluster.AskAsync(1, "incr n"));
+            cluster.Nodes[1].Engine.Log.Post(static () => throw new InsufficientMemoryException());
+            var store = cluster.Nodes[2].Store;
+            store.WhenAsked = _ =>
+            {
+                store.WhenAsked = null;
+                throw new InsufficientMemoryException();
+            };
+            Assert.Equal("2", await cluster.AskAsync(0, "incr n"));
+            await cluster.PassAsync(2000);
+            cluster.Crash(0);
+            Assert.Equal("3", await cluster.AskAsync(2, "incr n"));
         });
 
     [Fact]

@@ -13,17 +13,68 @@ public sealed class LogCostTests
     private const int MessagesOfTurn = 5;
 
     [Theory]
-    [InlineData("incr n", 3)]
-    [InlineData("set k v", 3)]
-    [InlineData("mset a 1 b 2 c 3", 3)]
-    [InlineData("eval return(redis.call('incr',ARGV[1])) 1 a b", 3)]
-    [InlineData("get k", 0)]
-    [InlineData("hgetall h", 0)]
-    public void An_operation_costs_five_messages_and_a_write_one_sync_at_each_voter(string request, int syncs) =>
+    [InlineData("incr n")]
+    [InlineData("set k v")]
+    [InlineData("mset a 1 b 2 c 3")]
+    [InlineData("eval return(redis.call('incr',ARGV[1])) 1 a b")]
+    public void A_write_costs_five_messages_and_one_sync_at_each_voter(string request) =>
         LogWorld.Run(async cluster =>
         {
             await cluster.AskAsync(1, request);
-            Assert.Equal((MessagesOfTurn, syncs), await CostAsync(cluster, () => cluster.AskAsync(1, request)));
+            Assert.Equal((MessagesOfTurn, 3), await CostAsync(cluster, () => cluster.AskAsync(1, request)));
+        });
+
+    [Theory]
+    [InlineData(3, 1, 1)] // the sender and the leader are a majority
+    [InlineData(3, 0, 4)]
+    [InlineData(4, 3, 5)] // the sender does not vote
+    [InlineData(5, 1, 9)]
+    public void A_read_costs_no_sync_and_a_round_of_messages_only_if_its_sender_cannot_confirm_it(int members, int through, int messages) =>
+        LogWorld.Run(LogWorld.Three with { Members = members }, async cluster =>
+        {
+            var key = cluster.KeyWhere(static owners => owners.Contains(0));
+            await cluster.AskAsync(through, $"hgetall {key}");
+            Assert.Equal((messages, 0), await CostAsync(cluster, () => cluster.AskAsync(through, $"hgetall {key}")));
+        });
+
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(3, 0)]
+    [InlineData(3, 1)]
+    [InlineData(5, 1)]
+    public void A_plain_read_waits_for_the_disks_only_if_its_own_key_has_a_write_under_way(int members, int through) =>
+        LogWorld.Run(LogWorld.Three with { Members = members }, async cluster =>
+        {
+            await cluster.AskAsync(through, "mset new:quiet old new:busy old");
+            cluster.Nodes.ForEach(static node => node.Store.HoldWrites());
+            var writing = cluster.AskAsync(through, "set new:busy new");
+            await cluster.PassAsync(10);
+            Assert.Equal(("old", 0), await cluster.TimeAsync(() => cluster.ReadAsync(through, "new:quiet")));
+
+            var reading = cluster.ReadAsync(through, "new:busy");
+            var gets = cluster.Nodes[through].Engine.OpenGets()!;
+            gets.Add("new:busy");
+            var getting = gets.RunAsync();
+            await cluster.PassAsync(100);
+            Assert.All<Task>([writing, reading, getting], static task => Assert.False(task.IsCompleted));
+            cluster.Nodes.ForEach(static node => node.Store.ReleaseWrites());
+            Assert.Equal("new", await reading);
+        });
+
+    [Fact]
+    public void An_owner_takes_a_large_value_from_its_own_copy_if_that_has_the_version_of_the_leader() =>
+        LogWorld.Run(async cluster =>
+        {
+            var first = new string('1', 100_000);
+            var second = new string('2', 100_000);
+            await cluster.PutAsync(0, "new:k", first);
+            await cluster.PassAsync(LogWorld.Settling);
+            Assert.Equal((1, 0), await CostAsync(cluster, async () => Assert.Equal(first, await cluster.ReadAsync(1, "new:k"))));
+
+            cluster.Refuse(static (request, to) => to == 1 && request is not (PeerRequest.ToVoter or PeerRequest.RunBatch));
+            await cluster.PutAsync(0, "new:k", second);
+            await cluster.PassAsync(1500);
+            Assert.Equal((2, 0), await CostAsync(cluster, async () => Assert.Equal(second, await cluster.ReadAsync(1, "new:k"))));
         });
 
     [Fact]
@@ -39,7 +90,7 @@ public sealed class LogCostTests
         });
 
     [Fact]
-    public void The_gets_of_a_batch_cost_one_turn_and_leave_large_values_and_collections_to_operations_of_their_own() =>
+    public void The_gets_of_a_batch_cost_one_call_and_leave_large_values_and_collections_to_operations_of_their_own() =>
         LogWorld.Run(async cluster =>
         {
             await cluster.AskAsync(1, $"mset stored 1 large {new string('x', GatheredGets.ValueBytesMax + 1)}");
@@ -49,7 +100,7 @@ public sealed class LogCostTests
             var gets = cluster.Nodes[1].Engine.OpenGets()!;
             string[] keys = ["stored", "logged", "absent", "large", "set"];
             Array.ForEach(keys, key => gets.Add(key));
-            Assert.Equal((MessagesOfTurn, 0), await CostAsync(cluster, gets.RunAsync));
+            Assert.Equal((1, 0), await CostAsync(cluster, gets.RunAsync));
             Assert.Equal(
                 [1, 2, null, -1, -1],
                 Enumerable.Range(0, keys.Length).Select(place => gets.TryValueOf(place, out var value) ? value?.Length : -1)

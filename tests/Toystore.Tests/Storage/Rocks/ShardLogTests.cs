@@ -18,7 +18,8 @@ public sealed class ShardLogTests : IDisposable
         File.WriteAllBytes(Path.Combine(directory, "000004.log"), []);
         using var log = new ShardLog(directory, lastChange: 0);
         Assert.All([log.Append(Batch), log.Append(Batch), log.Sync()], error => Assert.Equal(default, error));
-        var first = log.SwitchTo(log.CreateNext());
+        log.SwitchTo(log.CreateNext());
+        var first = log.Full!;
         Assert.Equal(default, log.Append(Batch));
         Assert.Null(LogCheck.FindInLogs(directory));
 
