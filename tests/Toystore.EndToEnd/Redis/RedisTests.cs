@@ -85,9 +85,12 @@ public sealed class RedisTests : RealProcessTests
         const int Clients = 24;
         const int Each = 100;
         var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os", IsRedisCluster = true });
-        await using var redis = await ConnectionMultiplexer.ConnectAsync(
-            string.Join(',', cluster.Nodes.Select(node => node.RedisAddress)) + ",syncTimeout=60000,asyncTimeout=60000"
-        );
+
+        // By default, the client would look for a new master only once a minute.
+        var options =
+            string.Join(',', cluster.Nodes.Select(node => node.RedisAddress))
+            + ",syncTimeout=60000,asyncTimeout=60000,configCheckSeconds=3";
+        await using var redis = await ConnectionMultiplexer.ConnectAsync(options);
         var database = redis.GetDatabase();
         Assert.Equal(ServerType.Cluster, redis.GetServer(cluster[1].RedisAddress).ServerType);
 
@@ -123,9 +126,7 @@ public sealed class RedisTests : RealProcessTests
         Assert.Equal(Clients * Each, (int)await database.StringGetAsync("counter"));
 
         // One that does not ask for the cluster has all commands of several keys. Both go on when a node dies that they use.
-        await using var plain = await ConnectionMultiplexer.ConnectAsync(
-            string.Join(',', cluster.Nodes.Select(node => node.RedisAddress)) + ",$CLUSTER=,syncTimeout=60000,asyncTimeout=60000"
-        );
+        await using var plain = await ConnectionMultiplexer.ConnectAsync(options + ",$CLUSTER=");
         RedisKey[] keys = [.. Enumerable.Range(0, 300).Select(i => $"key{i}")];
         Assert.Equal(300, await plain.GetDatabase().KeyExistsAsync(keys));
         Assert.All(await plain.GetDatabase().StringGetAsync(keys), value => Assert.StartsWith("value", value, StringComparison.Ordinal));

@@ -151,15 +151,15 @@ public sealed class TlsRefusalTests : IDisposable
     {
         await using var server = await TlsServer.StartAsync(null);
         foreach (
-            var (node, remedy) in ((string, string)[])
+            var (node, remedy, seconds) in ((string, string, int)[])
                 [
-                    ($"http://127.0.0.1:{server.RedisPort}", "Use the node's HTTP port"),
-                    ($"https://{server.Http}", "use http:// instead of https://"),
-                    ($"http://{server.Http}", "set User and Secret, or Token"),
+                    ($"http://127.0.0.1:{server.RedisPort}", "Use the node's HTTP port", 30),
+                    ($"https://{server.Http}", "use http:// instead of https://", 8), // a handshake is tried again until the timeout
+                    ($"http://{server.Http}", "set User and Secret, or Token", 30),
                 ]
         )
         {
-            using var client = new ToystoreHttpClient(new() { Nodes = [new Uri(node)], Timeout = TimeSpan.FromSeconds(30) });
+            using var client = new ToystoreHttpClient(new() { Nodes = [new Uri(node)], Timeout = TimeSpan.FromSeconds(seconds) });
             var write = await Assert.ThrowsAsync<ToystoreException>(async () => await client.SetAsync("k", "v", cancellationToken: Cancel));
             var read = await Assert.ThrowsAsync<ToystoreException>(async () => await client.GetStringAsync("k", cancellationToken: Cancel));
             Assert.All([write, read], problem => Assert.Contains(remedy, problem.Message, StringComparison.Ordinal));
