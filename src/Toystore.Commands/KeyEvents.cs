@@ -82,7 +82,7 @@ internal static class KeyEvents
         };
 
     /// <summary>
-    /// Returns the events for the expired fields that a round removes, overwrites, or deletes with their hash. They come before the events
+    /// Returns the events for the expired fields that operations remove, overwrite, or delete with their hash. They come before the events
     /// of its commands.
     /// </summary>
     public static List<Change.Event> OfExpiredFields(Keyspace keys)

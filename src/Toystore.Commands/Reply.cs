@@ -35,7 +35,7 @@ internal abstract record Reply
         /// <summary>The size limit that was exceeded, for an error without a <see cref="Cause"/> (<see cref="SizeErrors"/>).</summary>
         public SizeExcess? Excess { get; init; }
 
-        /// <summary>The number by which the node that has sent a job recognizes the error.</summary>
+        /// <summary>The number by which the node that has sent an operation recognizes the error.</summary>
         public RefusalCode Code { get; init; }
 
         /// <summary>The sentence, without the word before it.</summary>

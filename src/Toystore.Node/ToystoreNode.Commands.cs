@@ -35,7 +35,7 @@ public sealed partial class ToystoreNode
             var parsed = ParsedRequest.Of(request);
             var reply = parsed.Transaction is { } transaction
                 ? await RunTransactionAsync(
-                    new Job(transaction)
+                    new Operation(transaction)
                     {
                         IsTransaction = true,
                         User = request.User,
@@ -96,7 +96,7 @@ public sealed partial class ToystoreNode
 
     private async ValueTask<Reply> RunAloneAsync(WordList request, CommandRequest whole, CancellationToken cancellationToken)
     {
-        var command = Job.CommandOf(request);
+        var command = Operation.CommandOf(request);
         using var ticket = Caches?.Begin(command, request, whole.IsNoTouch);
         await (ticket?.WaitAsync() ?? Task.CompletedTask);
         if (command.IsWrite && whole.Try is { } numbered)
@@ -106,10 +106,10 @@ public sealed partial class ToystoreNode
                 return problem!;
             }
 
-            var job = new Job([request]) { Try = numbered };
-            if (router.TakesNumber(job))
+            var operation = new Operation([request]) { Try = numbered };
+            if (router.TakesNumber(operation))
             {
-                return await router.RunNumberedAsync(job);
+                return await router.RunNumberedAsync(operation);
             }
 
             if (numbered.IsRepeat)
@@ -122,15 +122,15 @@ public sealed partial class ToystoreNode
         return await keys.DispatchAsync(request, waitAsync: waiting => WaitAsync(waiting, cancellationToken));
     }
 
-    private async ValueTask<Reply> RunTransactionAsync(Job job, string name, bool isNoTouch)
+    private async ValueTask<Reply> RunTransactionAsync(Operation operation, string name, bool isNoTouch)
     {
-        using var purgeTicket = Caches?.BeginTransaction(job.Commands);
+        using var purgeTicket = Caches?.BeginTransaction(operation.Commands);
         await (purgeTicket?.WaitAsync() ?? Task.CompletedTask);
         var tickets = new List<WriteGate.Ticket>();
         try
         {
-            var commandTickets = job
-                .Commands.Select(request => Caches?.Begin(Job.CommandOf(request), request, isNoTouch, isInTransaction: true))
+            var commandTickets = operation
+                .Commands.Select(request => Caches?.Begin(Operation.CommandOf(request), request, isNoTouch, isInTransaction: true))
                 .OfType<WriteGate.Ticket>(); // lazy: each ticket is taken only after the wait for the one before
             foreach (var ticket in commandTickets)
             {
@@ -145,7 +145,9 @@ public sealed partial class ToystoreNode
                 await ticket.WaitAsync();
             }
 
-            return FindCommands(job.IsWrite, out var problem) is { } commands ? await commands.RunAsync(job, name: name) : problem!;
+            return FindCommands(operation.IsWrite, out var problem) is { } commands
+                ? await commands.RunAsync(operation, name: name)
+                : problem!;
         }
         finally
         {

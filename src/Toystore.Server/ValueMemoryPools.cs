@@ -9,9 +9,9 @@ namespace Toystore.Server;
 /// </summary>
 /// <param name="Writes">The room for values from clients, until they are written.</param>
 /// <param name="Reads">The room for values that are sent to clients.</param>
-/// <param name="Jobs">The room for large writes to collections, transactions and scripts, while they run.</param>
+/// <param name="Operations">The room for large writes to collections, transactions and scripts, while they run.</param>
 /// <param name="Watched">The room for values that are sent to watchers, who wait for it as long as it takes.</param>
-internal sealed record ValueMemoryPools(ValueMemory Writes, ValueMemory Reads, ValueMemory Jobs, ValueMemory Watched)
+internal sealed record ValueMemoryPools(ValueMemory Writes, ValueMemory Reads, ValueMemory Operations, ValueMemory Watched)
 {
     private Backlogs? _backlogs;
 
@@ -20,7 +20,7 @@ internal sealed record ValueMemoryPools(ValueMemory Writes, ValueMemory Reads, V
         : this(
             new ValueMemory(writesBytesMax, time),
             new ValueMemory(writesBytesMax / 2, time),
-            new ValueMemory(MemoryBudgets.OfProcess.Jobs, time),
+            new ValueMemory(MemoryBudgets.OfProcess.Operations, time),
             new ValueMemory(writesBytesMax / 8, time) { WaitTimeout = Timeout.InfiniteTimeSpan }
         ) { }
 

@@ -98,7 +98,7 @@ internal sealed class InMemoryCommands(InMemoryToystore store) : ICommandRunner
             {
                 try
                 {
-                    keys.BeginJob(seed);
+                    keys.BeginOperation(seed);
                     keys.UseResults(results);
                     var reply = run(keys);
                     keys.RequireReceivers();

@@ -16,7 +16,7 @@ internal sealed class EngineStore(TestCluster cluster, int node) : DelegatingToy
         var commands = cluster.Nodes[node].Engine.Commands;
         return parsed.OutcomeOf(
             parsed.Transaction is { } transaction
-                ? await commands.RunAsync(new Job(transaction) { IsTransaction = true })
+                ? await commands.RunAsync(new Operation(transaction) { IsTransaction = true })
                 : await commands.RunAsync(parsed.Commands[0]),
             valueBytesMax: 16 << 20
         );

@@ -10,7 +10,7 @@ internal enum RefusalCode : byte
     None = 0,
 
     /// <summary>A job uses too many keys, or its reply does not fit into a frame.</summary>
-    JobTooLarge = 13,
+    OperationTooLarge = 13,
 
     /// <summary>A hello has the receiver's own id.</summary>
     SameId = 14,

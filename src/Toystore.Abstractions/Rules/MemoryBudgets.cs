@@ -14,7 +14,7 @@ namespace Toystore;
 /// collections in use                                         1/4              154 MiB
 /// backlogs of Redis clients and HTTP watchers                1/4              154 MiB
 /// one Redis request, and one reply                           1/8     4 GiB    100 MiB, which is the least
-/// jobs on their way to their owners, and their replies       1/48             one, in memory about six times
+/// operations on their way to their owners, and their replies       1/48             one, in memory about six times
 /// entries of the log between two cuts                       1/48    32 MiB     13 MiB, in memory about six times
 /// </code>
 /// The store's <see cref="Blocks"/> and <see cref="Records"/> are outside .NET's memory, in the rest. A single value may always be
@@ -67,8 +67,8 @@ internal readonly record struct MemoryBudgets(long Available)
     /// <summary>The memory for one Redis request beside its large values, and as much for its reply.</summary>
     public long OneRequest => Math.Max(OneRequestBytesLeast, Share(8, 4L << 30));
 
-    /// <summary>The memory for large jobs on their way to their owners, and for the replies that one slot's queue gathers.</summary>
-    public long Jobs => Available / 48;
+    /// <summary>The memory for large operations on their way to their owners, and for the replies that one slot's queue gathers.</summary>
+    public long Operations => Available / 48;
 
     /// <summary>The length of the entries after which the log is cut early. Their records are written behind before that.</summary>
     public long LogEntries => Share(48, 32 << 20);

@@ -26,7 +26,7 @@ internal sealed class GapSampler(double ratio) : Sampler
     /// <inheritdoc/>
     public override SamplingResult ShouldSample(in SamplingParameters samplingParameters)
     {
-        if (samplingParameters.Name != Operation.Get.Name && samplingParameters.Name != Operation.Put.Name)
+        if (samplingParameters.Name != RequestKind.Get.Name && samplingParameters.Name != RequestKind.Put.Name)
         {
             return _others.ShouldSample(samplingParameters);
         }

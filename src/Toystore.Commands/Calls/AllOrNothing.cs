@@ -16,7 +16,7 @@ namespace Toystore.Commands;
 /// </summary>
 internal static class AllOrNothing
 {
-    // A round stores 10,000 records at once. The other half is left for the jobs before this one.
+    // The limits of the .NET client and of HTTP (docs/dotnet/transactions.md). A larger change would also need a thread of its own.
     private const int RecordsMax = 5000;
     private const int BytesMax = 32 << 20;
 

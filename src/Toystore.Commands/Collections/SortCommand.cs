@@ -108,7 +108,7 @@ internal static class SortCommand
         {
             return [.. ordered.Skip(query.Offset).Take(query.Count)];
         }
-        catch (InvalidOperationException wrapped) when (wrapped.InnerException is CommandException or LongJobException)
+        catch (InvalidOperationException wrapped) when (wrapped.InnerException is CommandException or LongOperationException)
         {
             throw wrapped.InnerException; // .NET's sort wraps what a comparison throws
         }

@@ -9,7 +9,7 @@ namespace Toystore.Commands;
 /// latest gap. So the order does not depend on the seed of the hash.
 /// </summary>
 /// <remarks>
-/// Hashing millions of names again would hold up a round. So growing only copies the arrays, and each later addition splits one bucket
+/// Hashing millions of names again would hold up the leader. So growing only copies the arrays, and each later addition splits one bucket
 /// until all are in use (linear hashing).
 /// </remarks>
 internal sealed class ElementTable : IElementIndex

@@ -6,9 +6,9 @@ using Toystore.Core.Placement;
 namespace Toystore.Commands;
 
 /// <summary>
-/// The keys that pass a filter in a range of <see cref="ScanCursor"/> positions, as one job sees them. The range grows when the job reads
-/// to its end. The owners supply the stored keys. For a key that is open, the keyspace decides instead, so that the job sees its own writes
-/// and those of earlier jobs in its round.
+/// The keys that pass a filter in a range of <see cref="ScanCursor"/> positions, as one operation sees them. The range grows when the
+/// operation reads to its end. The owners supply the stored keys. For a key that is open, the keyspace decides instead, so that the
+/// operation sees its own writes and those of earlier operations in its keyspace.
 /// </summary>
 internal sealed class KeyListing
 {
@@ -125,7 +125,7 @@ internal sealed class KeyListing
         Examined++;
         if (Matches(key))
         {
-            // The lock guards the limit, which the job's listings share while they are extended together.
+            // The lock guards the limit, which the operation's listings share while they are extended together.
             lock (_memory)
             {
                 _memory.Reserve(items: 2, key.Length);

@@ -56,7 +56,7 @@ internal static class ListingCommands
         return next.ReplyWith(NamesOf(keys, page));
     }
 
-    // Draws among the keys after a random position. The job keeps that position, so that a loop of draws needs only one listing.
+    // Draws among the keys after a random position. The operation keeps that position, so that a loop of draws needs only one listing.
     private static Reply Draw(Keyspace keys, Words request)
     {
         const int Candidates = 1000;

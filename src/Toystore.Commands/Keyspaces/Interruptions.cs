@@ -15,7 +15,7 @@ internal sealed class QueryNeededException(Query query, QueryResults results) : 
     /// <summary>The query.</summary>
     public Query Query => query;
 
-    /// <summary>The results of the job so far, which its next run has to get.</summary>
+    /// <summary>The results of the operation so far, which its next run has to get.</summary>
     public QueryResults Results => results;
 }
 
@@ -30,4 +30,4 @@ internal sealed class OrderNeededException(OpenKey key, IComparer<Element> order
 }
 
 /// <summary>The end of a run that had to be brief, and is not. It is undone, and run again on a thread where it may take long.</summary>
-internal sealed class LongJobException() : Exception("A command takes too long for this thread.");
+internal sealed class LongOperationException() : Exception("A command takes too long for this thread.");

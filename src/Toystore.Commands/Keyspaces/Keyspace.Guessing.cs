@@ -26,7 +26,7 @@ internal sealed partial class Keyspace
     /// </summary>
     public int GuessesMax { get; private set; }
 
-    /// <summary>True if the present job may use keys of any slot, as at the hub.</summary>
+    /// <summary>True if the present operation may use keys of any slot, as at the leader.</summary>
     public bool SpansSlots { get; set; }
 
     /// <summary>Opens a key in the middle of a script, or returns false if that takes waiting; null if it always does.</summary>
@@ -128,8 +128,8 @@ internal sealed partial class Keyspace
         }
     }
 
-    // Opens keys as absent, or ends the run. A reserved key fails a script, and a key of another slot fails it or sends it to the hub. No
-    // guess may lead to that.
+    // Opens keys as absent, or ends the run. A reserved key fails a script, and a key of another slot fails it unless the keyspace spans
+    // slots. No guess may lead to that.
     private void Guess(Key[] missing)
     {
         if (_guessed is [])

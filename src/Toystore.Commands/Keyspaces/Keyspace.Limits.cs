@@ -19,10 +19,10 @@ internal sealed partial class Keyspace
     private long? _firstCommandAt;
     private long _steps;
 
-    /// <summary>True if the running job ends with <see cref="LongJobException"/> after about a millisecond of work.</summary>
+    /// <summary>True if the running operation ends with <see cref="LongOperationException"/> after about a millisecond of work.</summary>
     public bool IsBrief { get; private set; }
 
-    /// <summary>The steps that the scripts of a brief job may still take.</summary>
+    /// <summary>The steps that the scripts of a brief operation may still take.</summary>
     public long BriefScriptSteps { get; set; }
 
     /// <summary>The limit of the reply that the running command builds.</summary>
@@ -42,14 +42,14 @@ internal sealed partial class Keyspace
             CheckTime();
             if (IsBrief)
             {
-                throw new LongJobException();
+                throw new LongOperationException();
             }
         }
     }
 
     /// <summary>Counts the work of sorting a collection, before it is done.</summary>
     /// <exception cref="OrderNeededException">
-    /// The collection is large and stored, and the job has a deadline that sorting might miss.
+    /// The collection is large and stored, and the operation has a deadline that sorting might miss.
     /// </exception>
     public void BeforeSorting(OpenKey key, Collection collection, IComparer<Element> order)
     {

@@ -2,7 +2,7 @@ using Toystore.Core;
 
 namespace Toystore.Commands;
 
-/// <content>Records the keys that a job reads, for a client that caches its reply. Keys that only writes use do not count.</content>
+/// <content>Records the keys that an operation reads, for a client that caches its reply. Keys that only writes use do not count.</content>
 internal sealed partial class Keyspace
 {
     private bool _isReading; // true if the last command that began only reads

@@ -1,8 +1,8 @@
 namespace Toystore.Commands;
 
 /// <content>
-/// The reply of <c>PUBLISH</c> in a job. Its message leaves after the commit, so its receivers are counted before. That holds up the slot
-/// until all members have answered, so it is done only for a script that uses the reply.
+/// The reply of <c>PUBLISH</c> in an operation. Its message leaves after the commit, so its receivers are counted before. That holds up the
+/// operation until all members have answered, so it is done only for a script that uses the reply.
 /// </content>
 internal sealed partial class Keyspace
 {

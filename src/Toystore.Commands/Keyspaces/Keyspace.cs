@@ -14,7 +14,7 @@ namespace Toystore.Commands;
 /// <param name="limits">The bounds of values and collections.</param>
 internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, KeyspaceLimits limits)
 {
-    /// <summary>The largest number of keys that one job may use.</summary>
+    /// <summary>The largest number of keys that one operation may use.</summary>
     public const int KeysMax = 1_000_000;
 
     private const int RefusalsMax = 16;
@@ -30,25 +30,27 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     /// <summary>The moment at which all commands run.</summary>
     public DateTimeOffset Now { get; set; } = now;
 
-    /// <summary>The numbers of keys that the reads of the present job have found, and have not.</summary>
+    /// <summary>The numbers of keys that the reads of the present operation have found, and have not.</summary>
     public (int Hits, int Misses) Lookups { get; private set; }
 
     /// <summary>The source of chance.</summary>
     public NodeRandom Random => random;
 
-    /// <summary>The source of the chance that shows in replies (see <see cref="BeginJob"/>).</summary>
+    /// <summary>The source of the chance that shows in replies (see <see cref="BeginOperation"/>).</summary>
     public NodeRandom Draws => _draws ??= new NodeRandom(_seed ?? random.Next());
 
-    /// <summary>A random number that is the same in every run of the present job.</summary>
+    /// <summary>A random number that is the same in every run of the present operation.</summary>
     public ulong Seed => _seed ?? 0;
 
-    /// <summary>The results of the present job's queries.</summary>
+    /// <summary>The results of the present operation's queries.</summary>
     public QueryResults Results => _results ??= new QueryResults(limits.ReplyBytesMax);
 
     /// <summary>The deadline of the commands, with its clock; null if they have none. No commit begins after it.</summary>
     public (long Timestamp, TimeProvider Time)? Until { get; set; }
 
-    /// <summary>The layout whose local keys commands cannot use. They count as missing even if they are open for another job.</summary>
+    /// <summary>
+    /// The layout whose local keys commands cannot use. They count as missing even if they are open for another operation.
+    /// </summary>
     public RegionLayout Regions { get; set; } = RegionLayout.None;
 
     /// <summary>The rights that hold for the commands that scripts call; null if these may do everything.</summary>
@@ -66,7 +68,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     /// <summary>True if the journal gets a <see cref="Change.Event"/> for each keyspace notification.</summary>
     public bool NotesEvents { get; set; }
 
-    /// <summary>True if an <c>EXPIRE</c> of the present job that adds under 1% to its key's time changes nothing.</summary>
+    /// <summary>True if an <c>EXPIRE</c> of the present operation that adds under 1% to its key's time changes nothing.</summary>
     public bool SkipsSmallRefresh { get; set; }
 
     /// <summary>The open keys.</summary>
@@ -122,11 +124,11 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         _steps = 0;
     }
 
-    /// <summary>Prepares for a run of a job.</summary>
+    /// <summary>Prepares for a run of an operation.</summary>
     /// <param name="seed">The seed of <see cref="Draws"/>. A script that is run again for its keys gets the same one: otherwise one that
     /// makes keys of what it draws would never have them all.</param>
     /// <param name="isBrief">See <see cref="IsBrief"/>.</param>
-    public void BeginJob(ulong seed, bool isBrief = false)
+    public void BeginOperation(ulong seed, bool isBrief = false)
     {
         _seed = seed;
         _draws = null;
@@ -137,7 +139,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         SkipsSmallRefresh = false;
     }
 
-    /// <summary>Gives the next run the results of its job's earlier runs; null if there are none, or the run has ended.</summary>
+    /// <summary>Gives the next run the results of its operation's earlier runs; null if there are none, or the run has ended.</summary>
     public void UseResults(QueryResults? results)
     {
         _results = results;

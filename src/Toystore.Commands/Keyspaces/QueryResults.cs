@@ -4,8 +4,8 @@ using Toystore.Core;
 namespace Toystore.Commands;
 
 /// <summary>
-/// The results of one job's queries, which are kept from one of its runs to the next. A command cannot wait, so a missing result ends the
-/// run with <see cref="QueryNeededException"/>. The leader then runs the query, and the job again.
+/// The results of one operation's queries, which are kept from one of its runs to the next. A command cannot wait, so a missing result ends
+/// the run with <see cref="QueryNeededException"/>. The leader then runs the query, and the operation again.
 /// </summary>
 /// <param name="bytesMax">The memory for all results together, in bytes.</param>
 internal sealed class QueryResults(long bytesMax)
@@ -24,7 +24,7 @@ internal sealed class QueryResults(long bytesMax)
     private readonly Dictionary<(Key Key, long Version, string Names), bool> _upToDate = [];
     private Query.Counts? _counts;
 
-    /// <summary>True if the job has listed keys.</summary>
+    /// <summary>True if the operation has listed keys.</summary>
     public bool HasListings => _listings.Count > 0;
 
     /// <summary>Prepares for a run that begins with these open keys.</summary>
@@ -63,7 +63,7 @@ internal sealed class QueryResults(long bytesMax)
     /// <summary>Returns the numbers of stored keys; null if the owners cannot tell without a listing.</summary>
     public KeyCounts? Counts() => (_counts ?? throw Need(new Query.Counts())).Result;
 
-    /// <summary>Returns the reply to a command about the server. A job that repeats the command gets the same reply.</summary>
+    /// <summary>Returns the reply to a command about the server. An operation that repeats the command gets the same reply.</summary>
     public Reply ReplyTo(WordList request) => _replies.GetValueOrDefault(TextOf(request)) ?? throw Need(new Query.Server(request));
 
     /// <summary>Makes sure that the audit log has a line for a command.</summary>
@@ -98,7 +98,7 @@ internal sealed class QueryResults(long bytesMax)
         }
     }
 
-    /// <summary>Returns the result of a query of the members; false if the job has had too many, or this one is too large.</summary>
+    /// <summary>Returns the result of a query of the members; false if the operation has had too many, or this one is too large.</summary>
     public bool IsUpToDate(Query.UpToDate query)
     {
         if (query.Elements.Count > ElementsOfQueryMax)
@@ -154,7 +154,7 @@ internal readonly record struct ChannelName(bool IsSharded, string Text)
     public ReadOnlyMemory<byte> Bytes => Encoding.Latin1.GetBytes(Text);
 }
 
-/// <summary>Work outside the keyspace that a job has to wait for.</summary>
+/// <summary>Work outside the keyspace that an operation has to wait for.</summary>
 internal abstract record Query
 {
     private Query() { }

@@ -7,7 +7,7 @@ namespace Toystore.Core.Healing;
 /// <param name="Knowing">The slots that the member knows, for their present <em>since</em>: at least those that it gains (rule 12).</param>
 /// <param name="Merged">The slots that the member continues to own, and has merged from as many old owners as cover every write, itself
 /// counted (rule 7). Only where a move requires that.</param>
-/// <param name="IsEmptied">True if the member holds nothing for others: neither former copies nor hints. Its clients' jobs have
+/// <param name="IsEmptied">True if the member holds nothing for others: neither former copies nor hints. Its clients' operations have
 /// ended, too (rule 26).</param>
 /// <param name="HasRoom">True if the member's disk takes writes, and has room for slots that it does not own yet.</param>
 internal sealed record MoveStanding(Epoch Epoch, SlotSet Knowing, SlotSet Merged, bool IsEmptied, bool HasRoom)

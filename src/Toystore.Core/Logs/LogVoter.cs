@@ -74,8 +74,8 @@ internal sealed partial class LogVoter
     public NodeId? Leader => _role is Role.Leading ? _self : (_role as Role.Following)?.Leader;
 
     /// <summary>
-    /// True if this voter follows a leader, and the two are a majority. It then knows by itself that an answer which it has from that leader
-    /// would be confirmed (see <see cref="Confirm"/>), since it would acknowledge a heartbeat that had come with it.
+    /// True if this voter follows a leader, and the two are a majority. It then knows by itself that an answer which it has from that
+    /// leader would be confirmed (see <see cref="Confirm"/>), since it would acknowledge a heartbeat that had come with it.
     /// </summary>
     public bool CompletesMajority => _role is Role.Following { Leader: not null } && _electorate.Voters.Needed == 2;
 

@@ -31,7 +31,7 @@ internal sealed record MoveFacts
 
     /// <summary>
     /// Leaving members that own nothing in a topology that they have, and hold nothing for others: neither former copies nor undelivered
-    /// hints. Their clients' jobs have ended.
+    /// hints. Their clients' operations have ended.
     /// </summary>
     public IReadOnlySet<NodeId> Emptied { get; init; } = new HashSet<NodeId>();
 

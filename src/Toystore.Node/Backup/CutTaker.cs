@@ -67,8 +67,8 @@ internal sealed class CutTaker(
         new($"The backup could not take its snapshots. {reason}") { IsTransient = true };
 
     // Returns null if the log is out of reach.
-    private async Task<Reply?> RunAsync(Job job) =>
-        await log.RunAsync(job) switch
+    private async Task<Reply?> RunAsync(Operation operation) =>
+        await log.RunAsync(operation) switch
         {
             Reply.Error { Cause: ErrorCause.Unavailable } => null,
             Reply.Error error => throw Interrupted(error.Detail),

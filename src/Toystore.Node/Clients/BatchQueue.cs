@@ -89,11 +89,11 @@ internal sealed class OutgoingBatch
     public void TakeFrom(ClientLine line)
     {
         var taken = 0;
-        for (; taken < line.Waiting.Count && line.Waiting[taken] is { Steps: null } operation && !IsFull; taken++)
+        for (; taken < line.Waiting.Count && line.Waiting[taken] is { Steps: null } waiting && !IsFull; taken++)
         {
-            operation.Line = line;
-            Operations.Add(operation);
-            Bytes += operation.Job.Bytes;
+            waiting.Line = line;
+            Operations.Add(waiting);
+            Bytes += waiting.Operation.Bytes;
         }
 
         line.Waiting.RemoveRange(0, taken);

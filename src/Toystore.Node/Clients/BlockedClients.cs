@@ -21,7 +21,7 @@ namespace Toystore.Node.Clients;
 /// <param name="random">The source of the polls' ids.</param>
 /// <param name="time">The node's clock.</param>
 internal sealed class BlockedClients(
-    Func<Job, ValueTask<Reply>> runPoll,
+    Func<Operation, ValueTask<Reply>> runPoll,
     Func<bool> hasSilentLeader,
     TimeSpan retryPause,
     NodeRandom random,
@@ -32,28 +32,30 @@ internal sealed class BlockedClients(
     private readonly Dictionary<Key, WatchedKey> _keys = [];
     private long _lastTicket;
 
-    /// <summary>Runs a job until it has a reply that is not a null. Returns a null if its time is up or its client has left.</summary>
-    /// <param name="job">The job, of one blocking command.</param>
-    /// <param name="run">Runs the job once, with its place if it is a pop that has waited.</param>
+    /// <summary>
+    /// Runs an operation until it has a reply that is not a null. Returns a null if its time is up or its client has left.
+    /// </summary>
+    /// <param name="operation">The operation, of one blocking command.</param>
+    /// <param name="run">Runs the operation once, with its place if it is a pop that has waited.</param>
     /// <param name="probe">The probe that the runs use; null for a command that only reads.</param>
     /// <param name="deadline">The end of the wait; null for none.</param>
     /// <param name="abandoned">Completes if the client has left, or has to be answered now.</param>
     public async Task<Reply> WaitAsync(
-        Job job,
+        Operation operation,
         Func<PlaceInLine?, ValueTask<Reply>> run,
         ElementProbe? probe,
         Deadline? deadline,
         Task abandoned
     )
     {
-        var (keys, group, claimsAfterMs) = job.FindAwaited();
+        var (keys, group, claimsAfterMs) = operation.FindAwaited();
         BlockedCommand command;
         List<Place> places;
         lock (_lock) // so that every queue is in the order of its tickets
         {
             _lastTicket = Math.Max(_lastTicket + 1, time.GetUtcNow().UtcTicks);
             command = new BlockedCommand(_lastTicket, run, abandoned, time);
-            places = keys.ConvertAll(key => Join(key, new QueueKind(job.IsWrite, group, claimsAfterMs), command));
+            places = keys.ConvertAll(key => Join(key, new QueueKind(operation.IsWrite, group, claimsAfterMs), command));
         }
 
         probe?.WillBeReady += (key, delay) => places[keys.IndexOf(key)].Queue.WakeAfter(delay);
@@ -202,7 +204,7 @@ internal sealed class BlockedClients(
     private async ValueTask<Reply?> SendPollAsync(WatchedKey watched, long? known, long ticket)
     {
         var request = Words.Of(NodeCommands.Await, watched.Key, known is { } version ? version : "none", watched.Poller, ticket);
-        var poll = runPoll(new Job([request.Kept()]) { RefusesStale = true }).AsTask();
+        var poll = runPoll(new Operation([request.Kept()]) { RefusesStale = true }).AsTask();
 
         // Polling has to outlast any failure. If the failure lasts, the clients meet it when their queues are checked.
         await Task.WhenAny(poll);

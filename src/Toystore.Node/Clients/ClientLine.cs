@@ -22,13 +22,13 @@ internal sealed class ClientLine(ClientState? client)
 }
 
 /// <summary>An operation in the <see cref="Pipeline"/>.</summary>
-internal sealed class WaitingOperation(Job job, IJobReceiver receiver, int number)
+internal sealed class WaitingOperation(Operation operation, IReplyReceiver receiver, int number)
 {
     /// <summary>The commands.</summary>
-    public Job Job => job;
+    public Operation Operation => operation;
 
     /// <summary>The receiver of the reply.</summary>
-    public IJobReceiver Receiver => receiver;
+    public IReplyReceiver Receiver => receiver;
 
     /// <summary>The number by which the receiver knows the operation.</summary>
     public int Number => number;

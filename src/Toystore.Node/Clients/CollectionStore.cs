@@ -34,14 +34,14 @@ internal sealed class CollectionStore(
         options ??= new ElementReadOptions();
         if (ElementRules.Check(options) is { } problem)
         {
-            return Refuse(Operation.GetElements, key, new ElementReadOutcome.Invalid(problem));
+            return Refuse(RequestKind.GetElements, key, new ElementReadOutcome.Invalid(problem));
         }
 
         var version = options.WantsVersion
-            ? await commands.RunAsync(new Job([Words.Of(NodeCommands.Version, key).Kept()]), isRequest: false)
+            ? await commands.RunAsync(new Operation([Words.Of(NodeCommands.Version, key).Kept()]), isRequest: false)
             : null;
         var reply =
-            version as Reply.Error ?? await RunAsync(Operation.GetElements, ElementCommands.ToRead(key, options), cancellationToken);
+            version as Reply.Error ?? await RunAsync(RequestKind.GetElements, ElementCommands.ToRead(key, options), cancellationToken);
         var outcome = OutcomeOfRead(reply, options.IsRaw);
         return outcome is ElementReadOutcome.Page page && version is Reply.Integer(var number) ? page with { Version = number } : outcome;
     }
@@ -57,8 +57,8 @@ internal sealed class CollectionStore(
     {
         options ??= new ElementWriteOptions();
         return ElementRules.RefusalOf(type, elements, options) is { } refusal
-            ? Refuse(Operation.AddElements, key, refusal)
-            : OutcomeOf(await RunAsync(Operation.AddElements, ElementCommands.ToAdd(key, type, elements, options), cancellationToken));
+            ? Refuse(RequestKind.AddElements, key, refusal)
+            : OutcomeOf(await RunAsync(RequestKind.AddElements, ElementCommands.ToAdd(key, type, elements, options), cancellationToken));
     }
 
     /// <inheritdoc/>
@@ -68,8 +68,8 @@ internal sealed class CollectionStore(
         CancellationToken cancellationToken = default
     ) =>
         ElementRules.RefusalOf(names.Count) is { } refusal
-            ? Refuse(Operation.RemoveElements, key, refusal)
-            : OutcomeOf(await RunAsync(Operation.RemoveElements, ElementCommands.ToRemove(key, names), cancellationToken));
+            ? Refuse(RequestKind.RemoveElements, key, refusal)
+            : OutcomeOf(await RunAsync(RequestKind.RemoveElements, ElementCommands.ToRemove(key, names), cancellationToken));
 
     /// <summary>Returns the outcome of a write of elements. An error without a cause is the command's own: nothing was done.</summary>
     public static ElementWriteOutcome OutcomeOf(Reply reply) =>
@@ -94,14 +94,13 @@ internal sealed class CollectionStore(
             _ => ElementCommands.PageOf(reply, isRaw) ?? (ElementReadOutcome)new ElementReadOutcome.NotFound(),
         };
 
-    private T Refuse<T>(Operation operation, Key key, T invalid) =>
-        commands.Observer.Begin(operation, key).End(invalid, RequestError.Invalid);
+    private T Refuse<T>(RequestKind kind, Key key, T invalid) => commands.Observer.Begin(kind, key).End(invalid, RequestError.Invalid);
 
-    private Task<Reply> RunAsync(Operation operation, Words request, CancellationToken cancellationToken)
+    private Task<Reply> RunAsync(RequestKind kind, Words request, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         return commands
-            .RunAsync(new Job([request.Kept()]) { IsElementCall = true }, marksStale: true, operation.Name)
+            .RunAsync(new Operation([request.Kept()]) { IsElementCall = true }, marksStale: true, kind.Name)
             .AsTask()
             .WaitAsync(cancellationToken);
     }

@@ -6,7 +6,7 @@ namespace Toystore.Node.Clients;
 
 /// <content>
 /// Commands with local keys, which no leader runs (regions.md, rules 5, 6 and 8). Most are plain requests, and never come here. Of the
-/// others, this node runs those that <see cref="Job.SuitsLocalKeys"/>, as steps that keep their place among the client's jobs.
+/// others, this node runs those that <see cref="Operation.SuitsLocalKeys"/>, as steps that keep their place among the client's operations.
 /// </content>
 internal sealed partial class CommandRouter
 {
@@ -35,28 +35,28 @@ internal sealed partial class CommandRouter
 
     private bool AreAllLocal(ReadOnlySpan<Key> keys) => !keys.IsEmpty && IsLocal(keys[0]) && keys.ToArray().All(IsLocal);
 
-    private ValueTask<Reply> RouteWithLocalKeysAsync(Job job, string prefix)
+    private ValueTask<Reply> RouteWithLocalKeysAsync(Operation operation, string prefix)
     {
-        if (!job.SuitsLocalKeys)
+        if (!operation.SuitsLocalKeys)
         {
             return new(Errors.LocalKey(prefix));
         }
 
-        job.Footprint?.Clear();
-        return jobs.RunInStepsAsync(job, () => RunWithLocalKeysAsync(job));
+        operation.Footprint?.Clear();
+        return pipeline.RunInStepsAsync(operation, () => RunWithLocalKeysAsync(operation));
     }
 
-    // The global keys stay one job, so that they keep their guarantees.
-    private async ValueTask<Reply> RunWithLocalKeysAsync(Job job)
+    // The global keys stay one operation, so that they keep their guarantees.
+    private async ValueTask<Reply> RunWithLocalKeysAsync(Operation operation)
     {
-        var request = job.Commands[0];
-        var command = Job.CommandOf(job.Commands[0]);
-        if (job.Keys.Length > 1 && !AreAllLocal(job.Keys))
+        var request = operation.Commands[0];
+        var command = Operation.CommandOf(operation.Commands[0]);
+        if (operation.Keys.Length > 1 && !AreAllLocal(operation.Keys))
         {
-            return await KeyParts.RunAsync(job, new Steps(job, RouteAsync, counters), groupOf: key => IsLocal(key) ? 1 : 0);
+            return await KeyParts.RunAsync(operation, new Steps(operation, RouteAsync, counters), groupOf: key => IsLocal(key) ? 1 : 0);
         }
 
-        var client = new ClientState { R = job.Client?.R, W = job.Client?.W };
+        var client = new ClientState { R = operation.Client?.R, W = operation.Client?.W };
         var keys = new SessionKeys(client, router, FindSelf, (int)limits.ValueBytesMax, time);
         if (command.RunAnywhereAsync is { } run)
         {
@@ -64,9 +64,9 @@ internal sealed partial class CommandRouter
             return reply is Reply.Long many ? await many.Others.WholeAsync(many.First) : reply;
         }
 
-        var (value, problem) = await keys.GetAsync(job.Keys[0]);
+        var (value, problem) = await keys.GetAsync(operation.Keys[0]);
         var keyspace = new Keyspace(keys.Now, random, new KeyspaceLimits(keys.ValueBytesMax, 0));
-        keyspace.Open(new OpenKey(job.Keys[0], new KeyContent(value)));
+        keyspace.Open(new OpenKey(operation.Keys[0], new KeyContent(value)));
         return problem ?? keyspace.Run(request);
     }
 

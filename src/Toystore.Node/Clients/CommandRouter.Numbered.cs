@@ -8,18 +8,20 @@ namespace Toystore.Node.Clients;
 internal sealed partial class CommandRouter
 {
     /// <summary>True if a command runs as one operation of the log, so that it can have a receipt.</summary>
-    public bool TakesNumber(Job job) =>
-        LocalPrefixOf(job) is null && !KeyParts.MustSplit(job) && !Job.CommandOf(job.Commands[0]).Waits(job.Commands[0]);
+    public bool TakesNumber(Operation operation) =>
+        LocalPrefixOf(operation) is null
+        && !KeyParts.MustSplit(operation)
+        && !Operation.CommandOf(operation.Commands[0]).Waits(operation.Commands[0]);
 
     /// <summary>Runs a command that <see cref="TakesNumber"/>.</summary>
-    public async ValueTask<Reply> RunNumberedAsync(Job job)
+    public async ValueTask<Reply> RunNumberedAsync(Operation operation)
     {
-        var reply = await RunAsync(job);
+        var reply = await RunAsync(operation);
 
         // Without a number it would be a request through any owner, which can add to a merging counter.
-        if (reply is Reply.Error { Cause: ErrorCause.Unavailable } && !job.Keys.ToArray().All(WritesAlike))
+        if (reply is Reply.Error { Cause: ErrorCause.Unavailable } && !operation.Keys.ToArray().All(WritesAlike))
         {
-            job.Try!.Mark = CallTry.Unnumbered;
+            operation.Try!.Mark = CallTry.Unnumbered;
         }
 
         return reply;

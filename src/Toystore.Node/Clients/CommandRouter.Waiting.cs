@@ -9,7 +9,7 @@ internal sealed partial class CommandRouter
 {
     private static readonly TimeSpan HalfCloseWithin = TimeSpan.FromMilliseconds(250); // a client that closes later has given up
 
-    private readonly BlockedClients _blocked = new(jobs.RunBesideAsync, jobs.HasSilentLeader, limits.Timeout / 10, random, time);
+    private readonly BlockedClients _blocked = new(pipeline.RunBesideAsync, pipeline.HasSilentLeader, limits.Timeout / 10, random, time);
 
     /// <summary>
     /// Runs a command that may wait (<see cref="StoreCommand.WaitsFor"/>) until it has a reply or its time is up. <paramref name="ended"/>
@@ -27,7 +27,7 @@ internal sealed partial class CommandRouter
     )
     {
         var arrivedAt = time.GetUtcNow();
-        var command = Job.CommandOf(request);
+        var command = Operation.CommandOf(request);
         TimeSpan? timeout;
         try
         {
@@ -42,23 +42,25 @@ internal sealed partial class CommandRouter
             return wrong.Reply;
         }
 
-        var job = new Job([request.Kept()]) { RefusesStale = refusesStale, Footprint = footprint };
+        var operation = new Operation([request.Kept()]) { RefusesStale = refusesStale, Footprint = footprint };
         var deadline = timeout > TimeSpan.Zero ? Deadline.After(timeout.Value, time) : default(Deadline?);
-        var probe = timeout is not null && job.IsWrite ? ProbeOf(job) : null;
+        var probe = timeout is not null && operation.IsWrite ? ProbeOf(operation) : null;
         footprint?.IsKnown = true; // it may never be sent, and then uses no key
         var endedAt = findClosed is null ? null : TimeOfEndAsync();
         var runs = 0; // only the first run counts as a client's request in metrics and spans
-        return timeout is null ? await RunOnceAsync(place: null) : await _blocked.WaitAsync(job, RunOnceAsync, probe, deadline, ended);
+        return timeout is null
+            ? await RunOnceAsync(place: null)
+            : await _blocked.WaitAsync(operation, RunOnceAsync, probe, deadline, ended);
 
         bool HasLeft() => ended.IsCompleted || findClosed?.Invoke() is not null;
 
         async ValueTask<Reply> RunOnceAsync(PlaceInLine? place)
         {
             var isFirst = runs++ == 0;
-            var observed = isFirst ? Begin(job, name: null) : default;
+            var observed = isFirst ? Begin(operation, name: null) : default;
             try
             {
-                return observed.End(await (probe is null ? SendAsync(job) : TakeAsync(probe, place, isFirst)));
+                return observed.End(await (probe is null ? SendAsync(operation) : TakeAsync(probe, place, isFirst)));
             }
             catch (Exception mistake)
             {
@@ -74,14 +76,14 @@ internal sealed partial class CommandRouter
                 return Reply.NullArray.Instance;
             }
 
-            var reply = HasLeft() ? Reply.NullArray.Instance : await SendAsync(job with { IsAbandoned = HasLeft, Place = place });
+            var reply = HasLeft() ? Reply.NullArray.Instance : await SendAsync(operation with { IsAbandoned = HasLeft, Place = place });
             if (reply is not (Reply.Null or Reply.NullArray) || !HasLeft())
             {
                 return reply;
             }
 
             await Task.WhenAny(ended);
-            return isFirst && await WasThereOnArrivalAsync(elements) ? await SendAsync(job) : reply;
+            return isFirst && await WasThereOnArrivalAsync(elements) ? await SendAsync(operation) : reply;
         }
 
         // A client may send a command, close its sending side, and read the reply. It gets an element that was there before.
@@ -103,7 +105,7 @@ internal sealed partial class CommandRouter
             return time.GetUtcNow();
         }
 
-        async ValueTask<Reply> SendAsync(Job sent)
+        async ValueTask<Reply> SendAsync(Operation sent)
         {
             footprint?.Clear();
             noteRunning?.Invoke(true);
@@ -117,5 +119,5 @@ internal sealed partial class CommandRouter
         }
     }
 
-    private ElementProbe ProbeOf(Job job) => new(job, read => RunAsync(read, isRequest: false), current);
+    private ElementProbe ProbeOf(Operation operation) => new(operation, read => RunAsync(read, isRequest: false), current);
 }

@@ -12,22 +12,22 @@ namespace Toystore.Node.Clients;
 /// Finds out with reads whether a blocking command has anything to take. A pop cannot be called back, and may be held up by an election or
 /// a hanging leader. If it were sent for an empty list, it could take an item that is pushed after its client has left.
 /// </summary>
-/// <param name="job">The job, of one blocking command that writes.</param>
-/// <param name="run">Runs another job.</param>
+/// <param name="operation">The operation, of one blocking command that writes.</param>
+/// <param name="run">Runs another operation.</param>
 /// <param name="current">The cluster as this node sees it.</param>
-internal sealed class ElementProbe(Job job, Func<Job, ValueTask<Reply>> run, CurrentCluster current)
+internal sealed class ElementProbe(Operation operation, Func<Operation, ValueTask<Reply>> run, CurrentCluster current)
 {
-    private readonly (List<Key> Keys, string? Group, long? ClaimsAfterMs) _awaited = job.FindAwaited();
+    private readonly (List<Key> Keys, string? Group, long? ClaimsAfterMs) _awaited = operation.FindAwaited();
 
     /// <summary>Raised for a stream that has nothing now, with the time after which it gives a reply without being written.</summary>
     public event Action<Key, TimeSpan>? WillBeReady;
 
-    private Words Request => job.Commands[0];
+    private Words Request => operation.Commands[0];
 
     /// <summary>True if the command would find nothing. False after any error, which is left to the command itself.</summary>
     public async Task<bool> FindsNothingAsync()
     {
-        if (current.Now.Topology.Regions.LocalPrefixAmong(job.Keys) is not null)
+        if (current.Now.Topology.Regions.LocalPrefixAmong(operation.Keys) is not null)
         {
             return false; // the reads would succeed, but the command is refused
         }
@@ -120,5 +120,5 @@ internal sealed class ElementProbe(Job job, Func<Job, ValueTask<Reply>> run, Cur
         static bool HasReached(Reply.Map group, ReadOnlyMemory<byte> id) => Is(FieldOf(group, "last-delivered-id"u8), id.Span);
     }
 
-    private ValueTask<Reply> RunAsync(Words request) => run(new Job([request.Kept()]) { IsStrict = true });
+    private ValueTask<Reply> RunAsync(Words request) => run(new Operation([request.Kept()]) { IsStrict = true });
 }

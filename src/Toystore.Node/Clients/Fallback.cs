@@ -15,37 +15,37 @@ internal sealed class Fallback(MergeSender sender, MergedSlots merged, CurrentCl
     private const int TriesMax = 8; // of a command that finds more keys whenever it runs
 
     /// <summary>True if an operation can run without the log.</summary>
-    public bool MayMerge(Job job) =>
-        job.MayFallBack(cluster.Now)
-        && !RecordCommands.Has(job)
-        && !job.Keys.IsEmpty
-        && job is not { OnlySlot: null, IsScriptOrTransaction: true, RunAsPipeline: null };
+    public bool MayMerge(Operation operation) =>
+        operation.MayFallBack(cluster.Now)
+        && !RecordCommands.Has(operation)
+        && !operation.Keys.IsEmpty
+        && operation is not { OnlySlot: null, IsScriptOrTransaction: true, RunAsPipeline: null };
 
     /// <summary>Returns the reply of an operation, or the refusal if it cannot be merged.</summary>
-    public async ValueTask<Reply> RunAsync(Job job, Reply refusal, Steps steps)
+    public async ValueTask<Reply> RunAsync(Operation operation, Reply refusal, Steps steps)
     {
-        if (!MayMerge(job))
+        if (!MayMerge(operation))
         {
             return refusal;
         }
 
-        job.Footprint?.Clear(); // only the leader notes which keys an operation has used
-        if (job.OnlySlot is { } only)
+        operation.Footprint?.Clear(); // only the leader notes which keys an operation has used
+        if (operation.OnlySlot is { } only)
         {
-            var reply = await MergeAsync(only, job, steps);
-            return KeyParts.MayFitInHalves(job, reply) ? await KeyParts.RunAsync(job, steps) : reply;
+            var reply = await MergeAsync(only, operation, steps);
+            return KeyParts.MayFitInHalves(operation, reply) ? await KeyParts.RunAsync(operation, steps) : reply;
         }
 
-        if (job.IsScriptOrTransaction)
+        if (operation.IsScriptOrTransaction)
         {
-            return await job.RunAsPipeline!();
+            return await operation.RunAsPipeline!();
         }
 
-        var request = job.Commands[0];
-        var command = Job.CommandOf(request);
-        if (KeyParts.CanSplit(job))
+        var request = operation.Commands[0];
+        var command = Operation.CommandOf(request);
+        if (KeyParts.CanSplit(operation))
         {
-            return await KeyParts.RunAsync(job, steps, groupOf: static key => Slot.Of(key).Index);
+            return await KeyParts.RunAsync(operation, steps, groupOf: static key => Slot.Of(key).Index);
         }
 
         if (command.AcrossSlotsAsync is { } runInTurn)
@@ -53,16 +53,20 @@ internal sealed class Fallback(MergeSender sender, MergedSlots merged, CurrentCl
             return await runInTurn(steps, request);
         }
 
-        return await MergeAsync(Slot.Of(command.FindTarget is { } target ? request.Key(target(request)) : job.Keys[0]), job, steps);
+        return await MergeAsync(
+            Slot.Of(command.FindTarget is { } target ? request.Key(target(request)) : operation.Keys[0]),
+            operation,
+            steps
+        );
     }
 
     // Runs an operation where it writes, on copies of the keys that it reads in other slots.
-    private async Task<Reply> MergeAsync(Slot slot, Job job, Steps steps)
+    private async Task<Reply> MergeAsync(Slot slot, Operation operation, Steps steps)
     {
-        job = job with { Client = null, Footprint = null };
+        operation = operation with { Client = null, Footprint = null };
         for (var tries = 0; tries < TriesMax; tries++)
         {
-            var reply = await sender.RunAsync(slot, job);
+            var reply = await sender.RunAsync(slot, operation);
             if (reply is not Reply.Needs(var needed))
             {
                 if (reply is not Reply.Error { Cause: not (null or ErrorCause.Unknown) })
@@ -81,7 +85,7 @@ internal sealed class Fallback(MergeSender sender, MergedSlots merged, CurrentCl
                 return fetched;
             }
 
-            job = job with { Foreign = [.. job.Foreign, .. needed.Zip(copies)] };
+            operation = operation with { Foreign = [.. operation.Foreign, .. needed.Zip(copies)] };
         }
 
         return Errors.Of(ErrorCause.Busy, "The keys that the command reads kept changing; nothing was done.");

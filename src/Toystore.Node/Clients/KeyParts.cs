@@ -11,27 +11,28 @@ internal static class KeyParts
 {
     private const int WritesAtOnce = 512;
 
-    /// <summary>True if a job can run in parts.</summary>
-    public static bool CanSplit(Job job) =>
-        job is { IsTransaction: false, Keys.Length: > 1 } && Job.CommandOf(job.Commands[0]).TreatsKeysApart;
+    /// <summary>True if an operation can run in parts.</summary>
+    public static bool CanSplit(Operation operation) =>
+        operation is { IsTransaction: false, Keys.Length: > 1 } && Operation.CommandOf(operation.Commands[0]).TreatsKeysApart;
 
-    /// <summary>True if a job is too long to be tried whole.</summary>
-    public static bool MustSplit(Job job) => (job.Keys.Length > Keyspace.KeysMax || job.Bytes > JobCodec.BytesMax) && CanSplit(job);
+    /// <summary>True if an operation is too long to be tried whole.</summary>
+    public static bool MustSplit(Operation operation) =>
+        (operation.Keys.Length > Keyspace.KeysMax || operation.Bytes > OperationCodec.BytesMax) && CanSplit(operation);
 
-    /// <summary>True if a job was refused for its size, and can run in parts.</summary>
-    public static bool MayFitInHalves(Job job, Reply reply) =>
-        reply is Reply.Error { Cause: ErrorCause.TooLarge } or Reply.Error { Code: RefusalCode.JobTooLarge } && CanSplit(job);
+    /// <summary>True if an operation was refused for its size, and can run in parts.</summary>
+    public static bool MayFitInHalves(Operation operation, Reply reply) =>
+        reply is Reply.Error { Cause: ErrorCause.TooLarge } or Reply.Error { Code: RefusalCode.OperationTooLarge } && CanSplit(operation);
 
     /// <summary>
-    /// Runs a job that <see cref="CanSplit"/>. <paramref name="groupOf"/> gives each key its part; null to halve the job.
+    /// Runs an operation that <see cref="CanSplit"/>. <paramref name="groupOf"/> gives each key its part; null to halve the operation.
     /// </summary>
-    public static async ValueTask<Reply> RunAsync(Job job, ICommandRunner runner, Func<Key, int>? groupOf = null)
+    public static async ValueTask<Reply> RunAsync(Operation operation, ICommandRunner runner, Func<Key, int>? groupOf = null)
     {
-        var request = job.Commands[0];
-        var command = Job.CommandOf(job.Commands[0]);
+        var request = operation.Commands[0];
+        var command = Operation.CommandOf(operation.Commands[0]);
         var (count, surplus) = Math.DivRem(request.Count - 1, command.KeyStep);
         var hasValues = command.KeyStep > 1;
-        if (surplus > 0 || (hasValues && job.Keys.Length < count))
+        if (surplus > 0 || (hasValues && operation.Keys.Length < count))
         {
             return surplus > 0 ? Errors.Arity(command.Name) : Errors.BadKey;
         }
@@ -41,7 +42,7 @@ internal static class KeyParts
         List<int[]> parts = groupOf is null
             ? [.. positions.Chunk((count + 1) / 2)]
             : [.. positions.GroupBy(position => groupOf(KeyAt(position))).Select(static part => part.ToArray())];
-        if (!job.IsWrite)
+        if (!operation.IsWrite)
         {
             var read = await new OrderedReads(parts.Count, index => RunPartAsync(parts[index])).WholeAsync([]);
             return read is Reply.Array(var all) ? Join(parts, all) : read;
@@ -58,7 +59,7 @@ internal static class KeyParts
         return Errors.OfSeveral(replies.FindAll(static reply => reply != Reply.Zero)) ?? Join(parts, replies);
 
         // A word that is no valid key names nothing, in whichever part.
-        Key KeyAt(int position) => request.TryKeyInPlace(1 + (position * command.KeyStep), out var key) ? key : job.Keys[0];
+        Key KeyAt(int position) => request.TryKeyInPlace(1 + (position * command.KeyStep), out var key) ? key : operation.Keys[0];
 
         ValueTask<Reply> RunPartAsync(int[] part)
         {

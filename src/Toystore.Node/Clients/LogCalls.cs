@@ -25,22 +25,23 @@ internal sealed class LogCalls(Pipeline pipeline, Positions positions, CurrentCl
     public long Stamp => Volatile.Read(ref _stamp);
 
     /// <summary>Runs one of the operations. If the reply is an integer, the stamp was outdated, and the caller has to read again.</summary>
-    public async ValueTask<Reply> RunAsync(Job job) => NoteStamp(await pipeline.RunAsync(job));
+    public async ValueTask<Reply> RunAsync(Operation operation) => NoteStamp(await pipeline.RunAsync(operation));
 
     /// <summary>
-    /// Does the same until a deadline. The operation is withdrawn if it has not been sent by then. Otherwise nobody knows what becomes of it.
+    /// Does the same until a deadline. The operation is withdrawn if it has not been sent by then. Otherwise nobody knows what becomes of
+    /// it.
     /// </summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<Reply> RunAsync(Job job, Deadline deadline)
+    public async ValueTask<Reply> RunAsync(Operation operation, Deadline deadline)
     {
-        var timed = new TimedJob();
+        var timed = new TimedReply();
         wheel.Schedule(timed, deadline);
-        job.Deadline = deadline;
-        pipeline.Run(job, timed, 0);
+        operation.Deadline = deadline;
+        pipeline.Run(operation, timed, 0);
         var reply = await timed.Result;
         wheel.Cancel(timed);
         return reply is not null ? NoteStamp(reply)
-            : job.IsWrite ? Errors.MaybeDone("The leader has not answered in time.")
+            : operation.IsWrite ? Errors.MaybeDone("The leader has not answered in time.")
             : Errors.Of(Refusals.NoLeader);
     }
 
@@ -84,7 +85,7 @@ internal sealed class LogCalls(Pipeline pipeline, Positions positions, CurrentCl
     }
 
     // The receiver of one operation, whose result is null if the deadline comes first.
-    private sealed class TimedJob : WheelEntry, IJobReceiver
+    private sealed class TimedReply : WheelEntry, IReplyReceiver
     {
         private readonly Completion<Reply?> _reply = new();
         private bool _isOver;

@@ -29,13 +29,13 @@ internal sealed class MergeSender(
     private static readonly Reply NoOwner = Errors.Of(ErrorCause.Unavailable, "No owner of the key can be reached; nothing was done.");
     private static readonly Reply Unsettled = Errors.Of(ErrorCause.Busy, "The owners of the key are changing, or slow; nothing was done.");
 
-    /// <summary>Runs an operation in a slot. See <see cref="Merger.RunAsync(ClusterSnapshot, Slot, Job, bool, Deadline)"/>.</summary>
-    public async Task<Reply> RunAsync(Slot slot, Job job)
+    /// <summary>Runs an operation in a slot. See <see cref="Merger.RunAsync(ClusterSnapshot, Slot, Operation, bool, Deadline)"/>.</summary>
+    public async Task<Reply> RunAsync(Slot slot, Operation operation)
     {
-        var deadline = Deadline.After(limits.Timeout + limits.TimeoutOf(8 * job.Bytes), time); // a read and then a write
+        var deadline = Deadline.After(limits.Timeout + limits.TimeoutOf(8 * operation.Bytes), time); // a read and then a write
         while (!deadline.HasPassed(time))
         {
-            var reply = await TryInTurnAsync(slot, job, deadline);
+            var reply = await TryInTurnAsync(slot, operation, deadline);
             if (reply is not Reply.Skipped)
             {
                 return reply;
@@ -59,18 +59,18 @@ internal sealed class MergeSender(
         return candidates;
     }
 
-    private async Task<Reply> TryInTurnAsync(Slot slot, Job job, Deadline deadline)
+    private async Task<Reply> TryInTurnAsync(Slot slot, Operation operation, Deadline deadline)
     {
         var now = current.Now;
         var cluster = reach.GivesUpVoters(now, slot) ? now.Fallback : now;
-        var acceptsStale = (limits.StaleReads || now.Topology.Quorums is { Reads: 1, Overlap: false }) && !job.RefusesStale;
+        var acceptsStale = (limits.StaleReads || now.Topology.Quorums is { Reads: 1, Overlap: false }) && !operation.RefusesStale;
         Reply? refusal = null;
         foreach (var node in CandidatesOf(cluster, slot).Where(node => cluster.IsMember(node) && !reach.IsSuspect(node)))
         {
             var reply =
                 node == cluster.Self
-                    ? await own.RunAsync(cluster, slot, job, acceptsStale, deadline)
-                    : await AskAsync(cluster, node, slot, job, acceptsStale, deadline);
+                    ? await own.RunAsync(cluster, slot, operation, acceptsStale, deadline)
+                    : await AskAsync(cluster, node, slot, operation, acceptsStale, deadline);
 
             // Another node's disk may well take the write.
             if (reply is not (null or Reply.Error { Cause: ErrorCause.DiskFull or ErrorCause.ReadOnly }))
@@ -85,16 +85,23 @@ internal sealed class MergeSender(
     }
 
     // Returns null if the node has changed nothing, so that the next one may run the operation.
-    private async Task<Reply?> AskAsync(ClusterSnapshot cluster, NodeId node, Slot slot, Job job, bool acceptsStale, Deadline deadline)
+    private async Task<Reply?> AskAsync(
+        ClusterSnapshot cluster,
+        NodeId node,
+        Slot slot,
+        Operation operation,
+        bool acceptsStale,
+        Deadline deadline
+    )
     {
-        var request = new PeerRequest.Merge(slot, JobCodec.Encode([job]), cluster.View == OwnerView.Fallback, acceptsStale);
+        var request = new PeerRequest.Merge(slot, OperationCodec.Encode([operation]), cluster.View == OwnerView.Fallback, acceptsStale);
         var answer = await peers.CallAsync(node, cluster.EpochOf(slot), request, deadline, CancellationToken.None);
-        if (answer is PeerReply.Merged(var bytes) && JobCodec.DecodeReplies(bytes) is [var reply])
+        if (answer is PeerReply.Merged(var bytes) && OperationCodec.DecodeReplies(bytes) is [var reply])
         {
             return reply;
         }
 
-        if (!FailedCalls.IsNotTaken(answer) && job.IsWrite)
+        if (!FailedCalls.IsNotTaken(answer) && operation.IsWrite)
         {
             return Errors.MaybeDone($"{node} was asked to run it: {FailedCalls.Describe(answer)}");
         }

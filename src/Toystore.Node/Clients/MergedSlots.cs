@@ -58,7 +58,7 @@ internal sealed class MergedSlots(
     }
 
     /// <summary>True if some operations must not go to the log before <see cref="TryDeliverAsync"/>.</summary>
-    public bool HoldUp(Job[] jobs)
+    public bool HoldUp(Operation[] operations)
     {
         if (!Volatile.Read(ref _hasAny))
         {
@@ -67,12 +67,12 @@ internal sealed class MergedSlots(
 
         lock (_lock)
         {
-            return MayUse(jobs, _merged);
+            return MayUse(operations, _merged);
         }
     }
 
     /// <summary>Has the owners deliver what some operations must see. False if the log is not in reach, or they need more time.</summary>
-    public async ValueTask<bool> TryDeliverAsync(Job[] jobs)
+    public async ValueTask<bool> TryDeliverAsync(Operation[] operations)
     {
         if ((finder.Route ?? await finder.FindAsync()) is null)
         {
@@ -81,7 +81,7 @@ internal sealed class MergedSlots(
 
         // A survey that is under way may have begun before the last merge. Later merges are concurrent with the operations.
         var until = Deadline.After(limits.Timeout / 2, time);
-        for (var surveys = 1; HoldUp(jobs); surveys++)
+        for (var surveys = 1; HoldUp(operations); surveys++)
         {
             var asking = JoinSurvey();
             if (!await Alarm.EndsBeforeAsync(asking, until, wheel))
@@ -89,7 +89,7 @@ internal sealed class MergedSlots(
                 return false;
             }
 
-            if (surveys > 1 && !MayUse(jobs, await asking))
+            if (surveys > 1 && !MayUse(operations, await asking))
             {
                 break;
             }
@@ -99,16 +99,16 @@ internal sealed class MergedSlots(
     }
 
     // The deliveries themselves never wait. An operation without keys may use any slot.
-    private static bool MayUse(Job[] jobs, SlotSet slots) =>
-        Array.Exists(jobs, job =>
-            !RecordCommands.IsSync(job)
-            && (KeysOf(job) is { Count: > 0 } keys ? keys.Exists(key => slots.Contains(Slot.Of(key))) : slots.Count > 0)
+    private static bool MayUse(Operation[] operations, SlotSet slots) =>
+        Array.Exists(operations, operation =>
+            !RecordCommands.IsSync(operation)
+            && (KeysOf(operation) is { Count: > 0 } keys ? keys.Exists(key => slots.Contains(Slot.Of(key))) : slots.Count > 0)
         );
 
-    private static List<Key> KeysOf(Job job) =>
-        !job.IsTransaction && Job.CommandOf(job.Commands[0]).Name == NodeCommands.Values
-            ? GatheredGets.KeysIn(job.Commands[0][1])
-            : [.. job.Keys];
+    private static List<Key> KeysOf(Operation operation) =>
+        !operation.IsTransaction && Operation.CommandOf(operation.Commands[0]).Name == NodeCommands.Values
+            ? GatheredGets.KeysIn(operation.Commands[0][1])
+            : [.. operation.Keys];
 
     private Task<SlotSet> JoinSurvey()
     {

@@ -26,7 +26,7 @@ internal readonly struct PathChooser(ClientState client, FindCommands findComman
     public CommandPath PathOf(StoreCommand command, Words request)
     {
         // INCR is declared with WritesAnywhere, because a merging counter needs the path through any owner. An ordinary INCR still goes to
-        // the leader: CommandChoice then returns the command's queued form, which RequestStarter passes to QueueJobAsync.
+        // the leader: CommandChoice then returns the command's queued form, which RequestStarter passes to QueueOperationAsync.
         if (command.Waits(request))
         {
             return CommandPath.Waiting;
@@ -48,7 +48,7 @@ internal readonly struct PathChooser(ClientState client, FindCommands findComman
         var (hasLocal, isMixed) = commands.KindsOfKeys(command, request);
         if (hasLocal && !command.IsPlainReadOrWrite(request))
         {
-            return CommandPath.Leader; // the router of jobs refuses it
+            return CommandPath.Leader; // the router of operations refuses it
         }
 
         if (hasLocal && !isMixed)

@@ -40,7 +40,9 @@ internal sealed class Pipeline(
     private static readonly TimeSpan AskedTimeMax = TimeSpan.FromSeconds(1); // other clients wait for the batch
     private static readonly Reply NoLeader = Errors.Of(Refusals.NoLeader);
     private static readonly Reply Abandoned = Errors.Of(ErrorCause.Busy, "The client has left; nothing was done.");
-    private static readonly Reply TooLarge = SizeErrors.Of($"A command or a transaction can have at most {JobCodec.BytesMax >> 20} MiB.");
+    private static readonly Reply TooLarge = SizeErrors.Of(
+        $"A command or a transaction can have at most {OperationCodec.BytesMax >> 20} MiB."
+    );
     private static readonly Reply NoMajority = Errors.Of(
         ErrorCause.Unavailable,
         "A majority of the voting nodes cannot be reached; nothing was done. Try again when more nodes are up."
@@ -53,35 +55,35 @@ internal sealed class Pipeline(
     private readonly BatchQueue _others = new();
 
     /// <summary>Routes an operation whose keys have turned out to be local. To be set before the first one.</summary>
-    public Func<Job, ValueTask<Reply>> RouteAgain { get; set; } = null!;
+    public Func<Operation, ValueTask<Reply>> RouteAgain { get; set; } = null!;
 
     /// <summary>Runs an operation after its client's earlier ones.</summary>
-    public ValueTask<Reply> RunAsync(Job job)
+    public ValueTask<Reply> RunAsync(Operation operation)
     {
-        var single = new SingleJob();
-        Run(job, single, 0);
+        var single = new SingleReply();
+        Run(operation, single, 0);
         return single.Result;
     }
 
     /// <summary>Runs an operation in the same way, and gives its reply to a receiver.</summary>
-    public void Run(Job job, IJobReceiver receiver, int number) =>
-        Submit(new WaitingOperation(job, receiver, number) { Steps = KeyParts.MustSplit(job) ? HalvesOf(job) : null });
+    public void Run(Operation operation, IReplyReceiver receiver, int number) =>
+        Submit(new WaitingOperation(operation, receiver, number) { Steps = KeyParts.MustSplit(operation) ? HalvesOf(operation) : null });
 
-    /// <summary>Runs the steps of an operation in its place. The steps must have no <see cref="Job.Client"/>.</summary>
-    public ValueTask<Reply> RunInStepsAsync(Job job, Func<ValueTask<Reply>> steps)
+    /// <summary>Runs the steps of an operation in its place. The steps must have no <see cref="Operation.Client"/>.</summary>
+    public ValueTask<Reply> RunInStepsAsync(Operation operation, Func<ValueTask<Reply>> steps)
     {
-        var single = new SingleJob();
-        Submit(new WaitingOperation(job, single, 0) { Steps = steps });
+        var single = new SingleReply();
+        Submit(new WaitingOperation(operation, single, 0) { Steps = steps });
         return single.Result;
     }
 
     /// <summary>Runs a long poll beside all other operations, since its reply may be held back.</summary>
-    public async ValueTask<Reply> RunBesideAsync(Job job)
+    public async ValueTask<Reply> RunBesideAsync(Operation operation)
     {
         await _polls.TryEnterAsync(deadline: null);
         try
         {
-            return await sender.RunAsync([job], BatchKind.Poll, Deadline.After(limits.Timeout, time)) switch
+            return await sender.RunAsync([operation], BatchKind.Poll, Deadline.After(limits.Timeout, time)) switch
             {
                 [var reply] when reply is not Reply.Skipped => reply,
                 null when finder.IsOutOfReach => NoMajority,
@@ -97,20 +99,20 @@ internal sealed class Pipeline(
     /// <summary>True if the leader is silent, and not yet known to be out of reach.</summary>
     public bool HasSilentLeader() => finder.Route is null && !finder.IsOutOfReach;
 
-    private void Submit(WaitingOperation operation)
+    private void Submit(WaitingOperation waiting)
     {
-        operation.WaitsSince = time.GetTimestamp();
+        waiting.WaitsSince = time.GetTimestamp();
         ClientLine? line = null;
         lock (_lock)
         {
-            if (operation.Job.Client is { } client && _lines.TryGetValue(client, out line))
+            if (waiting.Operation.Client is { } client && _lines.TryGetValue(client, out line))
             {
-                line.Waiting.Add(operation);
+                line.Waiting.Add(waiting);
                 return;
             }
 
-            line = new ClientLine(operation.Job.Client);
-            line.Waiting.Add(operation);
+            line = new ClientLine(waiting.Operation.Client);
+            line.Waiting.Add(waiting);
             if (line.Client is not null)
             {
                 _lines.Add(line.Client, line);
@@ -136,7 +138,7 @@ internal sealed class Pipeline(
                 }
                 else if (line.Waiting.Count > 0)
                 {
-                    var isRead = line.Client is null && RecordCommands.IsRead(line.Waiting[0].Job);
+                    var isRead = line.Client is null && RecordCommands.IsRead(line.Waiting[0].Operation);
                     (isRead ? _reads : _others).Add(line);
                 }
                 else if (line.Client is not null)
@@ -222,18 +224,18 @@ internal sealed class Pipeline(
 
     private async ValueTask SendAsync(OutgoingBatch batch, BatchKind kind, int timeouts)
     {
-        var operations = batch.Operations;
-        operations.RemoveAll(TryWithdraw);
-        EnterTraceOf(operations);
-        var jobs = operations.Select(static operation => operation.Job).ToArray();
-        var deadline = DeadlineOf(jobs, usual: timeouts * limits.TimeoutOf(batch.Bytes) - DeductionFor(operations));
+        var taken = batch.Operations;
+        taken.RemoveAll(TryWithdraw);
+        EnterTraceOf(taken);
+        var operations = taken.Select(static waiting => waiting.Operation).ToArray();
+        var deadline = DeadlineOf(operations, usual: timeouts * limits.TimeoutOf(batch.Bytes) - DeductionFor(taken));
         Reply[]? replies;
         try
         {
             replies =
-                jobs.Length == 0 ? []
-                : merged.HoldUp(jobs) ? await SendAfterDeliveryAsync(jobs, kind, deadline)
-                : await sender.RunAsync(jobs, kind, deadline);
+                operations.Length == 0 ? []
+                : merged.HoldUp(operations) ? await SendAfterDeliveryAsync(operations, kind, deadline)
+                : await sender.RunAsync(operations, kind, deadline);
         }
         catch (Exception problem)
         {
@@ -244,31 +246,31 @@ internal sealed class Pipeline(
         var isOutOfReach = replies is null && finder.IsOutOfReach;
         var now = time.GetTimestamp();
         List<WaitingOperation>? again = null;
-        IJobReceiver? unwoken = null;
-        for (var index = 0; index < operations.Count; index++)
+        IReplyReceiver? unwoken = null;
+        for (var index = 0; index < taken.Count; index++)
         {
-            var operation = operations[index];
-            operation.Line!.HasFailed = replies is null;
+            var waiting = taken[index];
+            waiting.Line!.HasFailed = replies is null;
             var reply = replies?[index] ?? (isOutOfReach ? NoMajority : Reply.SendAgain.Instance);
-            if (FinalReplyOf(operation, reply, now) is not { } final)
+            if (FinalReplyOf(waiting, reply, now) is not { } final)
             {
-                (again ??= []).Add(operation);
+                (again ??= []).Add(waiting);
                 continue;
             }
 
-            if (unwoken != operation.Receiver)
+            if (unwoken != waiting.Receiver)
             {
                 unwoken?.Wake();
-                unwoken = operation.Receiver;
+                unwoken = waiting.Receiver;
             }
 
-            NoteIfSlow(operation);
-            operation.Receiver.End(operation.Number, final, problem: null);
+            NoteIfSlow(waiting);
+            waiting.Receiver.End(waiting.Number, final, problem: null);
         }
 
         lock (_lock)
         {
-            foreach (var ofLine in again?.GroupBy(static operation => operation.Line!) ?? [])
+            foreach (var ofLine in again?.GroupBy(static waiting => waiting.Line!) ?? [])
             {
                 ofLine.Key.Waiting.InsertRange(0, ofLine);
             }
@@ -283,132 +285,133 @@ internal sealed class Pipeline(
     // A batch that cannot be sent, for example for lack of memory, must not stop its clients' later operations.
     private void Fail(OutgoingBatch batch, Exception problem)
     {
-        foreach (var operation in batch.Operations)
+        foreach (var waiting in batch.Operations)
         {
-            operation.Receiver.End(operation.Number, reply: null, problem);
-            operation.Receiver.Wake();
+            waiting.Receiver.End(waiting.Number, reply: null, problem);
+            waiting.Receiver.Wake();
         }
 
         Resume(CollectionsMarshal.AsSpan(batch.Lines));
     }
 
     // The caller may go on for ever in the context of whichever request has begun it.
-    private static void EnterTraceOf(List<WaitingOperation> operations)
+    private static void EnterTraceOf(List<WaitingOperation> taken)
     {
         if (Spans.AreWanted)
         {
-            Activity.Current = operations.Find(static operation => operation.Span is { IsStopped: false })?.Span;
+            Activity.Current = taken.Find(static waiting => waiting.Span is { IsStopped: false })?.Span;
         }
     }
 
     // A shared batch is split up, since its other clients need not wait, and the deliveries must not.
-    private async ValueTask<Reply[]?> SendAfterDeliveryAsync(Job[] jobs, BatchKind kind, Deadline deadline) =>
-        kind == BatchKind.Shared ? Array.ConvertAll<Job, Reply>(jobs, static _ => Reply.SendAlone.Instance)
-        : await merged.TryDeliverAsync(jobs) ? await sender.RunAsync(jobs, kind, deadline)
+    private async ValueTask<Reply[]?> SendAfterDeliveryAsync(Operation[] operations, BatchKind kind, Deadline deadline) =>
+        kind == BatchKind.Shared ? Array.ConvertAll<Operation, Reply>(operations, static _ => Reply.SendAlone.Instance)
+        : await merged.TryDeliverAsync(operations) ? await sender.RunAsync(operations, kind, deadline)
         : null;
 
-    private void NoteIfSlow(WaitingOperation operation)
+    private void NoteIfSlow(WaitingOperation waiting)
     {
-        if (waits is null || !waits.IsLong(operation.WaitsSince, out var seconds))
+        if (waits is null || !waits.IsLong(waiting.WaitsSince, out var seconds))
         {
             return;
         }
 
-        var job = operation.Job;
-        var spent = job.Times is { } times
+        var operation = waiting.Operation;
+        var spent = operation.Times is { } times
             ? new TimeSpent(seconds, times.Load.TotalSeconds, times.Run.TotalSeconds, times.Disk.TotalSeconds).Within(seconds)
             : new TimeSpent(Leader: seconds);
-        var isBlocking = !job.IsTransaction && Job.CommandOf(job.Commands[0]).Waits(job.Commands[0]);
-        waits.Note(job.Keys.IsEmpty ? default : job.Keys[0], operation.WaitsSince, spent, isBlocking);
+        var isBlocking = !operation.IsTransaction && Operation.CommandOf(operation.Commands[0]).Waits(operation.Commands[0]);
+        waits.Note(operation.Keys.IsEmpty ? default : operation.Keys[0], waiting.WaitsSince, spent, isBlocking);
     }
 
     // The node's timeout may be too short for a batch's round trips. Requests with longer ones of their own then get more time.
-    private Deadline DeadlineOf(Job[] jobs, TimeSpan usual)
+    private Deadline DeadlineOf(Operation[] operations, TimeSpan usual)
     {
-        if (usual >= AskedTimeMax || jobs.Length == 0)
+        if (usual >= AskedTimeMax || operations.Length == 0)
         {
             return Deadline.After(usual, time);
         }
 
-        var asked = jobs.Min(job => job.Deadline?.Remaining(time) ?? usual);
+        var asked = operations.Min(operation => operation.Deadline?.Remaining(time) ?? usual);
         return Deadline.After(TimeSpan.FromTicks(Math.Clamp(asked.Ticks, usual.Ticks, AskedTimeMax.Ticks)), time);
     }
 
     // An operation that has waited for a whole timeout already does not get two more.
-    private TimeSpan DeductionFor(List<WaitingOperation> operations)
+    private TimeSpan DeductionFor(List<WaitingOperation> taken)
     {
-        var since = operations.Count == 0 ? 0 : operations.Min(static each => Math.Max(each.WaitsSince, each.Line!.AnsweredAt));
+        var since = taken.Count == 0 ? 0 : taken.Min(static each => Math.Max(each.WaitsSince, each.Line!.AnsweredAt));
         return time.GetElapsedTime(since) > limits.Timeout ? limits.Timeout : TimeSpan.Zero;
     }
 
-    private static bool MayTakeLong(WaitingOperation operation) =>
-        operation.Job.IsScriptOrTransaction || Job.CommandOf(operation.Job.Commands[0]).Name is not ("get" or "set");
+    private static bool MayTakeLong(WaitingOperation waiting) =>
+        waiting.Operation.IsScriptOrTransaction || Operation.CommandOf(waiting.Operation.Commands[0]).Name is not ("get" or "set");
 
     // Ends an operation that cannot be sent, or that nobody waits for any more.
-    private bool TryWithdraw(WaitingOperation operation)
+    private bool TryWithdraw(WaitingOperation waiting)
     {
         var reply =
-            operation.Job.Bytes > JobCodec.BytesMax ? TooLarge
-            : operation.Job.IsAbandoned?.Invoke() == true ? Reply.NullArray.Instance
-            : operation.Job is { Client.HasLeft: true, IsWrite: false } ? Abandoned
-            : operation.Job.Deadline is { } deadline && deadline.Remaining(time) <= (operation.Line!.HasFailed ? LastChance : TimeSpan.Zero)
+            waiting.Operation.Bytes > OperationCodec.BytesMax ? TooLarge
+            : waiting.Operation.IsAbandoned?.Invoke() == true ? Reply.NullArray.Instance
+            : waiting.Operation is { Client.HasLeft: true, IsWrite: false } ? Abandoned
+            : waiting.Operation.Deadline is { } deadline
+            && deadline.Remaining(time) <= (waiting.Line!.HasFailed ? LastChance : TimeSpan.Zero)
                 ? NoLeader
             : null;
         if (reply is not null)
         {
-            operation.Receiver.End(operation.Number, reply, problem: null);
-            operation.Receiver.Wake();
+            waiting.Receiver.End(waiting.Number, reply, problem: null);
+            waiting.Receiver.Wake();
         }
 
         return reply is not null;
     }
 
     // Returns null for an operation that has not ended, and prepares its next step.
-    private Reply? FinalReplyOf(WaitingOperation operation, Reply reply, long now)
+    private Reply? FinalReplyOf(WaitingOperation waiting, Reply reply, long now)
     {
-        var job = operation.Job;
-        var line = operation.Line!;
-        operation.GoesAlone = reply is Reply.SendAlone;
+        var operation = waiting.Operation;
+        var line = waiting.Line!;
+        waiting.GoesAlone = reply is Reply.SendAlone;
         var isUnavailable = reply is Reply.Error { Cause: ErrorCause.Unavailable };
         var isJustLocal = reply is Reply.Error { Code: RefusalCode.JustLocal };
-        var isHalved = KeyParts.MayFitInHalves(job, reply);
+        var isHalved = KeyParts.MayFitInHalves(operation, reply);
 
-        if (reply is Reply.Error { Code: RefusalCode.NoCopy } && job.Overwrites)
+        if (reply is Reply.Error { Code: RefusalCode.NoCopy } && operation.Overwrites)
         {
-            operation.Steps = () => RunOverLostKeysAsync(job, reply);
+            waiting.Steps = () => RunOverLostKeysAsync(operation, reply);
             return null;
         }
 
         // Another try of a numbered write may run in the log, so only its client can let it take another way.
-        if (job.Try is { } numbered && reply is not Reply.Skipped && !(isJustLocal && RecordCommands.Has(job)))
+        if (operation.Try is { } numbered && reply is not Reply.Skipped && !(isJustLocal && RecordCommands.Has(operation)))
         {
-            var leavesLog = isHalved || isJustLocal || (isUnavailable && fallback.MayMerge(job));
+            var leavesLog = isHalved || isJustLocal || (isUnavailable && fallback.MayMerge(operation));
             numbered.Mark = leavesLog ? CallTry.Unnumbered : CallReceipts.MarkOf(reply);
             return reply;
         }
 
         if (isUnavailable)
         {
-            operation.Steps = FallbackOf(job, reply);
+            waiting.Steps = FallbackOf(operation, reply);
             return null;
         }
 
         if (isJustLocal)
         {
-            operation.Steps = RouteAsLocal(job, reply);
+            waiting.Steps = RouteAsLocal(operation, reply);
             return null;
         }
 
         if (reply is Reply.Skipped)
         {
             // An operation has the whole timeout from the moment that it is its client's first.
-            var waited = time.GetElapsedTime(Math.Max(operation.WaitsSince, line.AnsweredAt), now);
-            return waited > TimeoutsOfBatch * limits.Timeout && !operation.GoesAlone && job.Deadline is null ? NoLeader : null;
+            var waited = time.GetElapsedTime(Math.Max(waiting.WaitsSince, line.AnsweredAt), now);
+            return waited > TimeoutsOfBatch * limits.Timeout && !waiting.GoesAlone && operation.Deadline is null ? NoLeader : null;
         }
 
         if (isHalved)
         {
-            operation.Steps = HalvesOf(job);
+            waiting.Steps = HalvesOf(operation);
             return null;
         }
 
@@ -420,22 +423,25 @@ internal sealed class Pipeline(
         return reply;
     }
 
-    private Func<ValueTask<Reply>> FallbackOf(Job job, Reply refusal) =>
-        () => fallback.RunAsync(job, refusal, new Steps(job, RunAsync, counters));
+    private Func<ValueTask<Reply>> FallbackOf(Operation operation, Reply refusal) =>
+        () => fallback.RunAsync(operation, refusal, new Steps(operation, RunAsync, counters));
 
     // The caller of a record's operation routes it again itself. A step has no client, since it holds the place in that client's line.
-    private Func<ValueTask<Reply>> RouteAsLocal(Job job, Reply refusal) =>
+    private Func<ValueTask<Reply>> RouteAsLocal(Operation operation, Reply refusal) =>
         async () =>
-            await learner.LearnLocalAsync(finder.Route?.Via, job.Keys.ToArray(), job.Deadline ?? Deadline.After(limits.Timeout, time))
-            && !RecordCommands.Has(job)
-                ? await RouteAgain(job with { Client = null })
+            await learner.LearnLocalAsync(
+                finder.Route?.Via,
+                operation.Keys.ToArray(),
+                operation.Deadline ?? Deadline.After(limits.Timeout, time)
+            ) && !RecordCommands.Has(operation)
+                ? await RouteAgain(operation with { Client = null })
                 : refusal;
 
     // A damaged record without another copy would otherwise stop its key for good.
-    private async ValueTask<Reply> RunOverLostKeysAsync(Job job, Reply refusal)
+    private async ValueTask<Reply> RunOverLostKeysAsync(Operation operation, Reply refusal)
     {
-        var deadline = job.Deadline ?? Deadline.After(limits.Timeout, time);
-        foreach (var key in job.Keys.ToArray())
+        var deadline = operation.Deadline ?? Deadline.After(limits.Timeout, time);
+        foreach (var key in operation.Keys.ToArray())
         {
             if (!await giveUpAsync(key, deadline))
             {
@@ -443,13 +449,13 @@ internal sealed class Pipeline(
             }
         }
 
-        return await RunAsync(job with { Client = null, Deadline = deadline });
+        return await RunAsync(operation with { Client = null, Deadline = deadline });
     }
 
     // A half that is still too large is halved again.
-    private Func<ValueTask<Reply>> HalvesOf(Job job)
+    private Func<ValueTask<Reply>> HalvesOf(Operation operation)
     {
-        job.Footprint?.Clear();
-        return () => KeyParts.RunAsync(job, new Steps(job, RunAsync, counters));
+        operation.Footprint?.Clear();
+        return () => KeyParts.RunAsync(operation, new Steps(operation, RunAsync, counters));
     }
 }

@@ -24,18 +24,18 @@ internal sealed class Sender(LeaderFinder finder, BatchService service, NodeRand
     private readonly ConcurrentStack<Lane> _lanes = new();
 
     /// <summary>Returns the replies of some operations. Null if no leader was found for a moment, and none of them has run.</summary>
-    /// <param name="jobs">The operations.</param>
+    /// <param name="operations">The operations.</param>
     /// <param name="kind">The kind of batch.</param>
     /// <param name="deadline">The end of the wait.</param>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<Reply[]?> RunAsync(Job[] jobs, BatchKind kind, Deadline deadline)
+    public async ValueTask<Reply[]?> RunAsync(Operation[] operations, BatchKind kind, Deadline deadline)
     {
         var lane = _lanes.TryPop(out var free) ? free : new Lane(random.Next());
         lane.LastNumber++;
         try
         {
-            var writes = Array.Exists(jobs, static job => job.IsWrite);
-            var spare = SpareOf(jobs, deadline);
+            var writes = Array.Exists(operations, static operation => operation.IsWrite);
+            var spare = SpareOf(operations, deadline);
             var hasOpenTry = false;
             var known = 0L;
             for (var tries = 0; !deadline.HasPassed(time); tries++)
@@ -56,10 +56,14 @@ internal sealed class Sender(LeaderFinder finder, BatchService service, NodeRand
                 }
 
                 var named = new BatchTry(lane.Id, lane.LastNumber, route.Leader.Term, known, kind != BatchKind.Shared, spare);
-                var answer = await TryAsync(route, named, jobs, kind, isFirst: tries == 0, deadline);
-                if (answer is BatchAnswer.Ran ran && Footprint.Extract(jobs, ran.Replies) is { } replies && replies.Length == jobs.Length)
+                var answer = await TryAsync(route, named, operations, kind, isFirst: tries == 0, deadline);
+                if (
+                    answer is BatchAnswer.Ran ran
+                    && Footprint.Extract(operations, ran.Replies) is { } replies
+                    && replies.Length == operations.Length
+                )
                 {
-                    ran.Times?.AddTo(jobs);
+                    ran.Times?.AddTo(operations);
                     return replies;
                 }
 
@@ -75,7 +79,7 @@ internal sealed class Sender(LeaderFinder finder, BatchService service, NodeRand
                 }
             }
 
-            return hasOpenTry ? RepliesOfOpen(jobs) : null;
+            return hasOpenTry ? RepliesOfOpen(operations) : null;
         }
         finally
         {
@@ -84,21 +88,21 @@ internal sealed class Sender(LeaderFinder finder, BatchService service, NodeRand
     }
 
     // A read is sent again, unless it would then see a write that its client has sent after it.
-    private static Reply[] RepliesOfOpen(Job[] jobs)
+    private static Reply[] RepliesOfOpen(Operation[] operations)
     {
-        var replies = new Reply[jobs.Length];
+        var replies = new Reply[operations.Length];
         var writers = new HashSet<ClientState>();
-        for (var index = jobs.Length - 1; index >= 0; index--)
+        for (var index = operations.Length - 1; index >= 0; index--)
         {
-            var job = jobs[index];
-            if (job is { IsWrite: true, Client: { } writer })
+            var operation = operations[index];
+            if (operation is { IsWrite: true, Client: { } writer })
             {
                 writers.Add(writer);
             }
 
             replies[index] =
-                job.IsWrite ? Unknown
-                : job.Client is { } reader && writers.Contains(reader) ? Errors.Of(Refusals.NoLeader)
+                operation.IsWrite ? Unknown
+                : operation.Client is { } reader && writers.Contains(reader) ? Errors.Of(Refusals.NoLeader)
                 : Reply.SendAgain.Instance;
         }
 
@@ -106,13 +110,13 @@ internal sealed class Sender(LeaderFinder finder, BatchService service, NodeRand
     }
 
     // The leader sends back what has not begun while there is still time for its answer, and before any caller's own deadline.
-    private TimeSpan SpareOf(Job[] jobs, Deadline deadline)
+    private TimeSpan SpareOf(Operation[] operations, Deadline deadline)
     {
         var whole = deadline.Remaining(time);
         var allowed = whole * 0.75;
-        foreach (var job in jobs)
+        foreach (var operation in operations)
         {
-            if (job.Deadline?.Remaining(time) is { } own && own < allowed)
+            if (operation.Deadline?.Remaining(time) is { } own && own < allowed)
             {
                 allowed = own;
             }
@@ -125,7 +129,7 @@ internal sealed class Sender(LeaderFinder finder, BatchService service, NodeRand
     private async ValueTask<BatchAnswer> TryAsync(
         LeaderRoute route,
         BatchTry named,
-        Job[] jobs,
+        Operation[] operations,
         BatchKind kind,
         bool isFirst,
         Deadline deadline
@@ -137,7 +141,7 @@ internal sealed class Sender(LeaderFinder finder, BatchService service, NodeRand
         }
 
         // A script that the leader lacks is one reason for a second try.
-        var answer = await service.SendAsync(route.Via, named, jobs, mayUseDigests: isFirst, deadline, route.Ended.Token);
+        var answer = await service.SendAsync(route.Via, named, operations, mayUseDigests: isFirst, deadline, route.Ended.Token);
         if (kind != BatchKind.Poll)
         {
             finder.EndTry();

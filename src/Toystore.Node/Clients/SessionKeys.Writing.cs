@@ -6,7 +6,7 @@ using Toystore.Tasks;
 
 namespace Toystore.Node.Clients;
 
-/// <content>Quorum writes, which any owner coordinates. They become jobs for the leader if their key has a collection.</content>
+/// <content>Quorum writes, which any owner coordinates. They become operations for the leader if their key has a collection.</content>
 internal sealed partial class SessionKeys
 {
     /// <inheritdoc/>
@@ -49,8 +49,8 @@ internal sealed partial class SessionKeys
         // Without a strict quorum the expiry of a string is not changed, but that of a collection is, and merged afterwards.
         var (result, problem) = await UpdateAsync(key, expire);
         var found = Errors.IsUnavailable(problem) ? (await GetForWriteAsync(key)).Problem : problem;
-        var mayTryAsJob = Errors.IsUnavailable(found) && client is { R: null, W: null }; // a job would ignore the client's own quorums
-        if (found != Errors.WrongType && !mayTryAsJob)
+        var mayTryAsOperation = Errors.IsUnavailable(found) && client is { R: null, W: null }; // an operation would ignore the client's own quorums
+        if (found != Errors.WrongType && !mayTryAsOperation)
         {
             return problem ?? Reply.Of(result!.IsChanged);
         }
@@ -98,7 +98,7 @@ internal sealed partial class SessionKeys
             return await RunPartAsync(Words.Of("del", key));
         }
 
-        // A job would not have the client's own quorums, and a local key has no leader.
+        // An operation would not have the client's own quorums, and a local key has no leader.
         var (written, failure) = await GetForWriteAsync(key);
         if (written is not null || failure == Errors.WrongType)
         {

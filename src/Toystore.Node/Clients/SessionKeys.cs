@@ -39,11 +39,11 @@ internal sealed partial class SessionKeys(
     /// <inheritdoc/>
     public int ValueBytesMax => valueBytesMax;
 
-    // True while the commands are the steps of a job, which holds the place among the client's requests.
+    // True while the commands are the steps of an operation, which holds the place among the client's requests.
     private bool RunsSteps { get; init; }
 
-    /// <summary>Runs a command as a job.</summary>
-    public ValueTask<Reply> RunAsync(Words request) => RunAsync(new Job([request.Kept()]));
+    /// <summary>Runs a command as an operation.</summary>
+    public ValueTask<Reply> RunAsync(Words request) => RunAsync(new Operation([request.Kept()]));
 
     /// <summary>Runs a command on its path, and returns its whole reply.</summary>
     /// <param name="request">The request.</param>
@@ -53,12 +53,12 @@ internal sealed partial class SessionKeys(
     {
         try
         {
-            var command = Job.CommandOf(request);
+            var command = Operation.CommandOf(request);
             var reply = Paths.PathOf(command, request) switch
             {
                 CommandPath.AnyOwner => await command.RunAnywhereAsync!(this, request),
                 CommandPath.Waiting when waitAsync is not null => await waitAsync(request),
-                _ => await RunAsync(new Job([request.Kept()]), isRequest),
+                _ => await RunAsync(new Operation([request.Kept()]), isRequest),
             };
             return reply is Reply.Long many ? await many.Others.WholeAsync(many.First) : reply;
         }
@@ -68,25 +68,26 @@ internal sealed partial class SessionKeys(
         }
     }
 
-    /// <summary>Runs a job after the client's earlier ones.</summary>
-    public ValueTask<Reply> RunAsync(Job job, bool isRequest = true)
+    /// <summary>Runs an operation after the client's earlier ones.</summary>
+    public ValueTask<Reply> RunAsync(Operation operation, bool isRequest = true)
     {
-        job.Client = RunsSteps ? null : client;
-        if (job is { IsTransaction: true, IsAtomic: false, OnlySlot: null, Keys.IsEmpty: false })
+        operation.Client = RunsSteps ? null : client;
+        if (operation is { IsTransaction: true, IsAtomic: false, OnlySlot: null, Keys.IsEmpty: false })
         {
-            job.RunAsPipeline = PipelineOf(job);
+            operation.RunAsPipeline = PipelineOf(operation);
         }
 
-        return findCommands(job.IsWrite, out var problem)?.RunAsync(job, isRequest: isRequest) ?? new ValueTask<Reply>(problem!);
+        return findCommands(operation.IsWrite, out var problem)?.RunAsync(operation, isRequest: isRequest)
+            ?? new ValueTask<Reply>(problem!);
     }
 
-    /// <summary>Runs the job of one command in the same way, and gives its reply to a list.</summary>
-    public void Run(Job job, JobList list, int number)
+    /// <summary>Runs the operation of one command in the same way, and gives its reply to a list.</summary>
+    public void Run(Operation operation, OperationList list, int number)
     {
-        job.Client = client;
-        if (findCommands(job.IsWrite, out var problem) is { } commands)
+        operation.Client = client;
+        if (findCommands(operation.IsWrite, out var problem) is { } commands)
         {
-            commands.Run(job, list, number);
+            commands.Run(operation, list, number);
         }
         else
         {
@@ -118,17 +119,17 @@ internal sealed partial class SessionKeys(
 
     private bool IsLocal(Key key) => findCommands(writes: false, out _)?.IsLocal(key) == true;
 
-    private Func<ValueTask<Reply>> PipelineOf(Job job) =>
-        () => new SessionKeys(client, store, findCommands, valueBytesMax, time) { RunsSteps = true }.RunAsPipelineAsync(job);
+    private Func<ValueTask<Reply>> PipelineOf(Operation operation) =>
+        () => new SessionKeys(client, store, findCommands, valueBytesMax, time) { RunsSteps = true }.RunAsPipelineAsync(operation);
 
     // A transaction of nothing but reads and writes that merge goes on in a partition, as a pipeline of its commands.
-    private async ValueTask<Reply> RunAsPipelineAsync(Job job)
+    private async ValueTask<Reply> RunAsPipelineAsync(Operation operation)
     {
-        var replies = new Reply[job.Commands.Count];
-        foreach (var (index, request) in job.Commands.Index())
+        var replies = new Reply[operation.Commands.Count];
+        foreach (var (index, request) in operation.Commands.Index())
         {
-            replies[index] = Job.CommandOf(request) is { IsScript: true } or { ListsKeys: true }
-                ? await RunPartAsync(new Job([request]) { User = job.User })
+            replies[index] = Operation.CommandOf(request) is { IsScript: true } or { ListsKeys: true }
+                ? await RunPartAsync(new Operation([request]) { User = operation.User })
                 : await DispatchAsync(request, isRequest: false);
         }
 
@@ -136,8 +137,8 @@ internal sealed partial class SessionKeys(
         return Array.TrueForAll(replies, Errors.IsUnavailable) ? replies[0] : new Reply.Array(replies);
     }
 
-    // Runs a job for a request that has been counted by its first read or write.
-    private ValueTask<Reply> RunPartAsync(Words request) => RunPartAsync(new Job([request.Kept()]));
+    // Runs an operation for a request that has been counted by its first read or write.
+    private ValueTask<Reply> RunPartAsync(Words request) => RunPartAsync(new Operation([request.Kept()]));
 
-    private ValueTask<Reply> RunPartAsync(Job job) => RunAsync(job, isRequest: false);
+    private ValueTask<Reply> RunPartAsync(Operation operation) => RunAsync(operation, isRequest: false);
 }

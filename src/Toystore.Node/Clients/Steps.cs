@@ -10,14 +10,14 @@ namespace Toystore.Node.Clients;
 /// <param name="whole">The operation.</param>
 /// <param name="runAsync">Runs one part.</param>
 /// <param name="counters">The node's counters.</param>
-internal sealed class Steps(Job whole, Func<Job, ValueTask<Reply>> runAsync, NodeCounters counters) : ICommandRunner
+internal sealed class Steps(Operation whole, Func<Operation, ValueTask<Reply>> runAsync, NodeCounters counters) : ICommandRunner
 {
     /// <inheritdoc/>
     public async ValueTask<Reply> RunAsync(Words request)
     {
         try
         {
-            var reply = await runAsync(new Job([request.Kept()]) { IsStrict = whole.IsStrict, RefusesStale = !whole.MayBeStale });
+            var reply = await runAsync(new Operation([request.Kept()]) { IsStrict = whole.IsStrict, RefusesStale = !whole.MayBeStale });
             if (reply is not Reply.Stale(var answer))
             {
                 return reply;

@@ -12,16 +12,23 @@ internal sealed class ChangeParts
     private readonly NodeBasis _basis;
     private readonly CopyParts _copies;
     private readonly HealingParts _healing;
-    private readonly JobParts _jobs;
+    private readonly OperationParts _operations;
     private readonly IPeers _peers;
     private readonly AbsenceTimes _absences;
 
-    public ChangeParts(NodeBasis basis, CopyParts copies, HealingParts healing, JobParts jobs, MembershipLoop? membership, IPeers peers)
+    public ChangeParts(
+        NodeBasis basis,
+        CopyParts copies,
+        HealingParts healing,
+        OperationParts operations,
+        MembershipLoop? membership,
+        IPeers peers
+    )
     {
         _basis = basis;
         _copies = copies;
         _healing = healing;
-        _jobs = jobs;
+        _operations = operations;
         _peers = peers;
         var seams = basis.Seams;
         Succession = new Succession(
@@ -68,7 +75,7 @@ internal sealed class ChangeParts
     }
 
     // Builds this node's progress report on moving slots (its "standing"). A leaving node that has handed everything over also stops
-    // accepting jobs here. The report uses the settled topology, as anti-entropy does, so what this node knows under a later topology
+    // accepting operations here. The report uses the settled topology, as anti-entropy does, so what this node knows under a later topology
     // counts only once that topology has settled.
     private RoundsAnswer.Standing ReportAndCloseIfEmptied()
     {
@@ -82,7 +89,7 @@ internal sealed class ChangeParts
                 settled.Epoch,
                 gained,
                 stayed,
-                _jobs.Commands.Leaving.CloseIf(isEmptied),
+                _operations.Commands.Leaving.CloseIf(isEmptied),
                 HasRoom: state.Writable == StoreWrite.Done
             )
             {

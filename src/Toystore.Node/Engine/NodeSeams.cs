@@ -108,7 +108,7 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// <inheritdoc cref="BehindIntervals"/>
     public BehindIntervals Intervals { get; init; } = BehindIntervals.Default;
 
-    /// <summary>The memory for the keys that one job opens, in bytes: enough for two collections of the largest size.</summary>
+    /// <summary>The memory for the keys that one operation opens, in bytes: enough for two collections of the largest size.</summary>
     public long OpenBytesMax { get; init; } = 2 * MemoryBudgets.OfProcess.Collections;
 
     /// <summary>

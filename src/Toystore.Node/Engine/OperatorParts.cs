@@ -31,7 +31,7 @@ internal sealed class OperatorParts
         CopyParts copies,
         RequestParts requests,
         HealingParts healing,
-        JobParts jobs,
+        OperationParts operations,
         EvictionParts eviction,
         MembershipLoop? membership,
         IPeers peers
@@ -43,11 +43,11 @@ internal sealed class OperatorParts
         _membership = membership;
         var seams = basis.Seams;
         var cluster = basis.Cluster;
-        _log = new LogView(jobs.Log.Log, jobs.Log.Finder, copies.Outside, cluster);
+        _log = new LogView(operations.Log.Log, operations.Log.Finder, copies.Outside, cluster);
         Disk = new DiskWatch(seams.Store, seams.Time);
         _settings = basis.Options.SharedValues(cluster.Now.Topology);
         _started = seams.Time.GetTimestamp();
-        _vitals = new RecentVitals(() => CountVitals(jobs), seams.Time);
+        _vitals = new RecentVitals(() => CountVitals(operations), seams.Time);
         _lags = new RegionLags(cluster, requests.Coordination.Followers, copies.Hints, healing.Results, _log, seams.Time);
         Samples = seams.Events is null
             ? null
@@ -167,10 +167,10 @@ internal sealed class OperatorParts
         };
     }
 
-    private VitalCounts CountVitals(JobParts jobs)
+    private VitalCounts CountVitals(OperationParts operations)
     {
         // The floors of an idle node may never rise, so the lowest one is reported only while there is data that waits to be swept.
-        return new VitalCounts(jobs.Reloads.Bytes, _copies.Untidy.AnyAt(_copies.Mint.Reading) ? LowestFloor() : null);
+        return new VitalCounts(operations.Reloads.Bytes, _copies.Untidy.AnyAt(_copies.Mint.Reading) ? LowestFloor() : null);
     }
 
     private HybridTime? LowestFloor()

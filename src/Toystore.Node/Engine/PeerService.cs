@@ -27,7 +27,7 @@ internal sealed partial class PeerService(
     NodeBasis basis,
     CopyParts copies,
     RequestParts requests,
-    JobParts jobs,
+    OperationParts operations,
     EvictionParts eviction,
     HealingParts healing,
     OperatorParts operators,
@@ -152,10 +152,10 @@ internal sealed partial class PeerService(
             PeerRequest.StoreTogether together => Fence(snapshot, call, together.Each[0].Key, owns: true) ?? StoreAsync(snapshot, together),
             PeerRequest.Merge merge => Refusal(snapshot, call, merge.Slot, owns: false) is { } refusal
                 ? new(refusal)
-                : jobs.Merger.AnswerAsync(merge, call.Deadline),
-            PeerRequest.ToVoter(var message) => new(jobs.Log.Log.Receive(call.From, message)),
-            PeerRequest.RunBatch(var message) => jobs.Log.Batches.AnswerAsync(message, call.Deadline),
-            PeerRequest.ToOwner(var message) => jobs.Log.Owner.AnswerAsync(message),
+                : operations.Merger.AnswerAsync(merge, call.Deadline),
+            PeerRequest.ToVoter(var message) => new(operations.Log.Log.Receive(call.From, message)),
+            PeerRequest.RunBatch(var message) => operations.Log.Batches.AnswerAsync(message, call.Deadline),
+            PeerRequest.ToOwner(var message) => operations.Log.Owner.AnswerAsync(message),
             PeerRequest.ReadKept read => Fence(snapshot, call, read.Key, owns: false) ?? ReadKeptAsync(read, cancellationToken),
             PeerRequest.Rounds asked => AnswerAntiEntropyAsync(snapshot, call.From, asked.Message, cancellationToken),
             PeerRequest.Repair asked => new ValueTask<PeerReply>(new PeerReply.Repair(healing.Repairs.Look(asked.Slot, asked.Begins))),

@@ -14,7 +14,7 @@ namespace Toystore.Node;
 /// <param name="Streams">Carries its events to keyspace notifications.</param>
 /// <param name="Publisher">Sends its messages.</param>
 internal sealed record RunningParts(
-    JobQueries Queries,
+    OperationQueries Queries,
     KeyspaceLimits KeyspaceLimits,
     Func<Execution> NewExecution,
     Action<Key> NoteCacheUse,

@@ -17,7 +17,7 @@ internal class ObservedStore(IToystore store, ClientActivity activity, TimeProvi
 
     /// <inheritdoc/>
     public override ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default) =>
-        ObserveAsync(Begin(Operation.Get, key), base.GetAsync(key, options, cancellationToken));
+        ObserveAsync(Begin(RequestKind.Get, key), base.GetAsync(key, options, cancellationToken));
 
     /// <inheritdoc/>
     public override ValueTask<WriteOutcome> PutAsync(
@@ -25,14 +25,14 @@ internal class ObservedStore(IToystore store, ClientActivity activity, TimeProvi
         Value value,
         WriteOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => ObserveAsync(Begin(Operation.Put, key), base.PutAsync(key, value, options, cancellationToken));
+    ) => ObserveAsync(Begin(RequestKind.Put, key), base.PutAsync(key, value, options, cancellationToken));
 
     /// <inheritdoc/>
     public override ValueTask<WriteOutcome> DeleteAsync(
         Key key,
         WriteOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => ObserveAsync(Begin(Operation.Delete, key), base.DeleteAsync(key, options, cancellationToken));
+    ) => ObserveAsync(Begin(RequestKind.Delete, key), base.DeleteAsync(key, options, cancellationToken));
 
     /// <inheritdoc/>
     public override ValueTask<WriteOutcome> UpdateAsync(
@@ -40,18 +40,18 @@ internal class ObservedStore(IToystore store, ClientActivity activity, TimeProvi
         Update update,
         WriteOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => ObserveAsync(Begin(Operation.Update, key), base.UpdateAsync(key, update, options, cancellationToken));
+    ) => ObserveAsync(Begin(RequestKind.Update, key), base.UpdateAsync(key, update, options, cancellationToken));
 
     /// <inheritdoc/>
     public override ValueTask<ListOutcome> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default) =>
-        ObserveAsync(Begin(Operation.List, key: default), base.ListAsync(options, cancellationToken));
+        ObserveAsync(Begin(RequestKind.List, key: default), base.ListAsync(options, cancellationToken));
 
     /// <inheritdoc/>
     public override ValueTask<ElementReadOutcome> GetElementsAsync(
         Key key,
         ElementReadOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => ObserveAsync(Begin(Operation.GetElements, key), base.GetElementsAsync(key, options, cancellationToken));
+    ) => ObserveAsync(Begin(RequestKind.GetElements, key), base.GetElementsAsync(key, options, cancellationToken));
 
     /// <inheritdoc/>
     public override ValueTask<ElementWriteOutcome> AddElementsAsync(
@@ -60,14 +60,14 @@ internal class ObservedStore(IToystore store, ClientActivity activity, TimeProvi
         IReadOnlyList<CollectionElement> elements,
         ElementWriteOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => ObserveAsync(Begin(Operation.AddElements, key), base.AddElementsAsync(key, type, elements, options, cancellationToken));
+    ) => ObserveAsync(Begin(RequestKind.AddElements, key), base.AddElementsAsync(key, type, elements, options, cancellationToken));
 
     /// <inheritdoc/>
     public override ValueTask<ElementWriteOutcome> RemoveElementsAsync(
         Key key,
         IReadOnlyList<ReadOnlyMemory<byte>> names,
         CancellationToken cancellationToken = default
-    ) => ObserveAsync(Begin(Operation.RemoveElements, key), base.RemoveElementsAsync(key, names, cancellationToken));
+    ) => ObserveAsync(Begin(RequestKind.RemoveElements, key), base.RemoveElementsAsync(key, names, cancellationToken));
 
     /// <inheritdoc/>
     public override ValueTask<CommandOutcome> ExecuteAsync(KeyCommand command, CancellationToken cancellationToken = default) =>
@@ -77,7 +77,7 @@ internal class ObservedStore(IToystore store, ClientActivity activity, TimeProvi
     public override ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default) =>
         ObserveAsync(new Call(time.GetTimestamp(), request), base.RunAsync(request, cancellationToken));
 
-    private Call Begin(Operation operation, Key key) => new(time.GetTimestamp(), operation.Name, key);
+    private Call Begin(RequestKind kind, Key key) => new(time.GetTimestamp(), kind.Name, key);
 
     private ValueTask<T> ObserveAsync<T>(Call call, ValueTask<T> running)
     {
@@ -129,7 +129,7 @@ internal class ObservedStore(IToystore store, ClientActivity activity, TimeProvi
     private static RequestSummary? Summarize(Call call) =>
         call.Subject switch
         {
-            string operation => new RequestSummary(operation, call.Key.Length == 0 ? [] : [call.Key]),
+            string kind => new RequestSummary(kind, call.Key.Length == 0 ? [] : [call.Key]),
             KeyCommand command => Summarize(command.ToRequest()),
             CommandRequest request => Summarize(request),
             _ => null,

@@ -36,7 +36,9 @@ internal sealed class LogStore(IStore store, TimeProvider time)
     /// <summary>True if a record of <see cref="StoreArea.Votes"/> belongs to the log.</summary>
     public static bool IsSegment(StoreRecord record) => record.Key.Key.Span.StartsWith(Prefix);
 
-    /// <summary>Reads the disk, while no write is under way. Returns null if it has no log. A log with a damaged segment counts as lost.</summary>
+    /// <summary>
+    /// Reads the disk, while no write is under way. Returns null if it has no log. A log with a damaged segment counts as lost.
+    /// </summary>
     public async Task<LogWrite?> LoadAsync(CancellationToken cancellationToken)
     {
         var segments = await ReadSegmentsAsync(cancellationToken);

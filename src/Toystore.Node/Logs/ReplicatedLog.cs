@@ -146,7 +146,8 @@ internal sealed class ReplicatedLog(
     public void WakeAfter(Task task) => _ = WakeAfterAsync(task);
 
     /// <summary>
-    /// True if this node and the leader of a term are a majority that is still in that term. The loop changes that before it syncs a promise.
+    /// True if this node and the leader of a term are a majority that is still in that term. The loop changes that before it syncs a
+    /// promise.
     /// </summary>
     public bool Confirms(Term term) => _confirmable?.Term == term;
 

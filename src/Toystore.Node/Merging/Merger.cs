@@ -19,7 +19,7 @@ internal sealed class Merger(
     KeyOpener opener,
     KeyReader reader,
     ChangeWriter writer,
-    JobQueries queries,
+    OperationQueries queries,
     LongWork longWork,
     Func<Execution> newExecution,
     KeyspaceLimits keyspaceLimits,
@@ -41,20 +41,22 @@ internal sealed class Merger(
     /// <summary>Answers another node.</summary>
     public async ValueTask<PeerReply> AnswerAsync(PeerRequest.Merge request, Deadline deadline)
     {
-        if (JobCodec.DecodeJobs(request.Operation) is not [var job])
+        if (OperationCodec.DecodeOperations(request.Operation) is not [var operation])
         {
             return new PeerReply.Failed("the operation cannot be read");
         }
 
         var cluster = request.IsInRegion ? current.Now.Fallback : current.Now;
-        return new PeerReply.Merged(JobCodec.Encode([await RunAsync(cluster, request.Slot, job, request.AcceptsStale, deadline)]));
+        return new PeerReply.Merged(
+            OperationCodec.Encode([await RunAsync(cluster, request.Slot, operation, request.AcceptsStale, deadline)])
+        );
     }
 
     /// <summary>
     /// Runs an operation in a slot. The reply is <see cref="Reply.Needs"/> if it lacks the copies of keys in other slots, and
     /// <see cref="Reply.SendAgain"/> if the slot has got other owners.
     /// </summary>
-    public async Task<Reply> RunAsync(ClusterSnapshot cluster, Slot slot, Job job, bool acceptsStale, Deadline deadline)
+    public async Task<Reply> RunAsync(ClusterSnapshot cluster, Slot slot, Operation operation, bool acceptsStale, Deadline deadline)
     {
         using var turn = _turns.GetOrAdd(slot, static _ => new TurnOrder()).Take();
         await turn.Begun;
@@ -71,18 +73,18 @@ internal sealed class Merger(
         var keys = new Keyspace(clock.GetUtcNow(), random, keyspaceLimits);
         keys.Until = (deadline.Timestamp, clock);
         keys.NotesEvents = writer.AreEventsWanted;
-        foreach (var (key, dump) in job.Foreign)
+        foreach (var (key, dump) in operation.Foreign)
         {
             keys.Open(new OpenKey(key, NodeCommands.ContentOf(dump) ?? default) { IsForeign = true });
         }
 
         var needed =
-            job.OnlyWrites ? Certainty.Alone
-            : acceptsStale && job.MayBeStale ? Certainty.Stale
+            operation.OnlyWrites ? Certainty.Alone
+            : acceptsStale && operation.MayBeStale ? Certainty.Stale
             : Certainty.Sloppy;
         try
         {
-            return await RunAsync(new MergeRun(cluster, slot, job, keys, needed, deadline));
+            return await RunAsync(new MergeRun(cluster, slot, operation, keys, needed, deadline));
         }
         catch
         {
@@ -101,20 +103,20 @@ internal sealed class Merger(
         var execution = newExecution();
         var seed = random.Next();
         QueryState? asked = null;
-        var outcome = JobOutcome.NeedsKeys([.. run.Job.Keys]);
+        var outcome = RunOutcome.NeedsKeys([.. run.Operation.Keys]);
         var isLong = false;
         while (!outcome.HasReplied)
         {
-            isLong |= outcome.Kind == JobOutcomeKind.NeedsThread;
-            if (outcome.Kind == JobOutcomeKind.NeedsKeys && await OpenAsync(run, outcome.Missing) is { } refusal)
+            isLong |= outcome.Kind == RunOutcomeKind.NeedsThread;
+            if (outcome.Kind == RunOutcomeKind.NeedsKeys && await OpenAsync(run, outcome.Missing) is { } refusal)
             {
                 return refusal;
             }
 
-            if (outcome.Kind == JobOutcomeKind.NeedsQuery)
+            if (outcome.Kind == RunOutcomeKind.NeedsQuery)
             {
                 asked ??= new QueryState(outcome.Needed.Results, seed);
-                if (await queries.RunAsync(run.Job, outcome.Needed.Query, asked, ThreeQuartersOf(run.Deadline)) is { } failure)
+                if (await queries.RunAsync(run.Operation, outcome.Needed.Query, asked, ThreeQuartersOf(run.Deadline)) is { } failure)
                 {
                     return failure;
                 }
@@ -137,13 +139,13 @@ internal sealed class Merger(
         }
 
         // Another node would get an error in the place of this reply, which says that nothing was done.
-        if (run.Keys.Journal.Count > 0 && JobCodec.SizeBound(outcome.Reply) > JobCodec.BytesMax)
+        if (run.Keys.Journal.Count > 0 && OperationCodec.SizeBound(outcome.Reply) > OperationCodec.BytesMax)
         {
             run.Keys.UndoTo(0);
-            return JobCodec.TooLarge;
+            return OperationCodec.TooLarge;
         }
 
-        execution.Report(run.Keys, run.Job);
+        execution.Report(run.Keys, run.Operation);
         if (run.Keys.Journal.Count > 0)
         {
             return await writer.StoreAsync(run.Cluster, run.Slot, run.Keys, run.Deadline) ?? outcome.Reply;
@@ -151,7 +153,7 @@ internal sealed class Merger(
 
         return run.Needed == Certainty.Stale && run.Reached < Certainty.Sloppy ? new Reply.Stale(outcome.Reply) : outcome.Reply;
 
-        void RunOnce() => outcome = execution.Run(run.Keys, run.Job, seed, asked?.Results, isBrief: !isLong);
+        void RunOnce() => outcome = execution.Run(run.Keys, run.Operation, seed, asked?.Results, isBrief: !isLong);
     }
 
     // Returns null once the keys are open, with the certainty that the operation needs.
@@ -165,7 +167,7 @@ internal sealed class Merger(
 
         if (closed.FindAll(key => Slot.Of(key) != run.Slot) is { Count: > 0 } foreign)
         {
-            return run.Job.IsScriptOrTransaction ? NoQuorum : new Reply.Needs(foreign);
+            return run.Operation.IsScriptOrTransaction ? NoQuorum : new Reply.Needs(foreign);
         }
 
         return await opener.OpenAsync(run.Cluster, closed, run.Keys, run.Deadline) ?? (run.Reached < run.Needed ? RefusalOf(run) : null);
@@ -179,7 +181,7 @@ internal sealed class Merger(
             return true;
         }
 
-        if (UnconfirmedReads.HasSource(run.Job, run.Keys))
+        if (UnconfirmedReads.HasSource(run.Operation, run.Keys))
         {
             return false;
         }
@@ -198,7 +200,14 @@ internal sealed class Merger(
     private Deadline ThreeQuartersOf(Deadline deadline) => Deadline.After(deadline.Remaining(clock) * 3 / 4, clock);
 
     // One operation, with the keys that it has opened and the certainty that it needs of them.
-    private sealed record MergeRun(ClusterSnapshot Cluster, Slot Slot, Job Job, Keyspace Keys, Certainty Needed, Deadline Deadline)
+    private sealed record MergeRun(
+        ClusterSnapshot Cluster,
+        Slot Slot,
+        Operation Operation,
+        Keyspace Keys,
+        Certainty Needed,
+        Deadline Deadline
+    )
     {
         public IEnumerable<StoredKey> Opened => Keys.Keys.OfType<StoredKey>();
 

@@ -10,17 +10,17 @@ namespace Toystore.Node.Merging;
 /// </summary>
 internal static class UnconfirmedReads
 {
-    /// <summary>True if a job that has just run on these keys has used such a key as a source for another.</summary>
-    public static bool HasSource(Job job, Keyspace keys)
+    /// <summary>True if an operation that has just run on these keys has used such a key as a source for another.</summary>
+    public static bool HasSource(Operation operation, Keyspace keys)
     {
-        var readsAnyKey = job.Commands.Any(static request => Job.CommandOf(request).ReadsAnyKey);
+        var readsAnyKey = operation.Commands.Any(static request => Operation.CommandOf(request).ReadsAnyKey);
         var used = readsAnyKey
             ? keys.Keys.Select(static open => open.Key)
-            : job
-                .Commands.Select(static request => new Job([request]).Keys.ToArray())
+            : operation
+                .Commands.Select(static request => new Operation([request]).Keys.ToArray())
                 .Where(static named => named.Length > 1)
                 .SelectMany(static named => named);
-        var read = used.Where(key => keys.IfOpen(key) is { Changes: 0 }).Concat(job.Commands.SelectMany(OverwrittenSources));
+        var read = used.Where(key => keys.IfOpen(key) is { Changes: 0 }).Concat(operation.Commands.SelectMany(OverwrittenSources));
         return FirstOf(read, keys) is not null;
     }
 
@@ -31,7 +31,7 @@ internal static class UnconfirmedReads
     // A command that names a key twice reads it even if it also writes it, as SUNIONSTORE a a b does. Plain writes read nothing.
     private static List<Key> OverwrittenSources(WordList request)
     {
-        var command = Job.CommandOf(request);
+        var command = Operation.CommandOf(request);
         if (command.IsPlain(request))
         {
             return [];

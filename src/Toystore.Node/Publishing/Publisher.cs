@@ -38,7 +38,7 @@ internal sealed class Publisher(Listeners here, Func<PeerRequest, MemberReplies>
         return receivers;
     }
 
-    /// <summary>Publishes the message of a job, without waiting for any member.</summary>
+    /// <summary>Publishes the message of an operation, without waiting for any member.</summary>
     public void Send(Change.Message message) => _ = PublishAsync(KindOf(message.IsSharded), message.Channel, message.Text).AsTask();
 
     /// <summary>

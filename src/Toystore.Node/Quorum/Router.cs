@@ -42,7 +42,7 @@ internal sealed class Router(
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default)
     {
-        var request = observer.Begin(Operation.Get, key);
+        var request = observer.Begin(RequestKind.Get, key);
         options ??= DefaultRead;
 
         if (RequestRules.Check(key, options) is { } problem)
@@ -131,14 +131,14 @@ internal sealed class Router(
         ArgumentNullException.ThrowIfNull(update);
         options ??= DefaultWrite;
         return RequestRules.Check(update, options) is { } problem
-            ? observer.Begin(Operation.Update, key).End(new WriteOutcome.Invalid(problem))
+            ? observer.Begin(RequestKind.Update, key).End(new WriteOutcome.Invalid(problem))
             : await AcceptWriteAsync(key, null, options with { Update = update });
     }
 
     /// <inheritdoc/>
     public async ValueTask<ListOutcome> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default)
     {
-        var request = observer.Begin(Operation.List);
+        var request = observer.Begin(RequestKind.List);
         options ??= DefaultList;
         if (RequestRules.Check(options) is { } problem)
         {
@@ -189,11 +189,11 @@ internal sealed class Router(
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<WriteOutcome> AcceptWriteAsync(Key key, Value? value, WriteOptions options)
     {
-        var operation =
-            options.Update is not null ? Operation.Update
-            : value is null ? Operation.Delete
-            : Operation.Put;
-        var request = observer.Begin(operation, key);
+        var kind =
+            options.Update is not null ? RequestKind.Update
+            : value is null ? RequestKind.Delete
+            : RequestKind.Put;
+        var request = observer.Begin(kind, key);
         if (RequestRules.Check(key, value, options) is { } problem)
         {
             return request.End(new WriteOutcome.Invalid(problem));

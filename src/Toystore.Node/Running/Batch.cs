@@ -11,19 +11,19 @@ namespace Toystore.Node.Running;
 /// <summary>
 /// The operations that a node has sent together, at the leader. Those of one client run in order, and no client waits for another.
 /// </summary>
-internal sealed class Batch(Job[] jobs, bool isAlone, BatchReceipt receipt)
+internal sealed class Batch(Operation[] operations, bool isAlone, BatchReceipt receipt)
 {
     private const int KeptReplyBytesMax = 64 << 10;
 
-    private readonly Reply?[] _replies = new Reply?[jobs.Length];
+    private readonly Reply?[] _replies = new Reply?[operations.Length];
     private readonly List<int> _unlogged = []; // the operations that have run in this term, and whose replies the log lacks
     private readonly List<Completion<BatchAnswer>> _tries = new(1);
     private bool[]? _hasChanged;
     private Dictionary<int, Attempts>? _attempts;
-    private int _open = jobs.Length;
+    private int _open = operations.Length;
 
     /// <summary>The operations.</summary>
-    public Job[] Jobs => jobs;
+    public Operation[] Operations => operations;
 
     /// <inheritdoc cref="BatchTry.IsAlone"/>
     public bool IsAlone => isAlone;
@@ -32,10 +32,10 @@ internal sealed class Batch(Job[] jobs, bool isAlone, BatchReceipt receipt)
     public BatchReceipt Receipt => receipt;
 
     /// <summary>True if an operation may change keys.</summary>
-    public bool IsWrite { get; } = Array.Exists(jobs, static job => job.IsWrite);
+    public bool IsWrite { get; } = Array.Exists(operations, static operation => operation.IsWrite);
 
     /// <summary>True if all operations are plain reads, which note for themselves whether they need a commit.</summary>
-    public bool ReadsRecords { get; } = Array.TrueForAll(jobs, RecordCommands.IsRead);
+    public bool ReadsRecords { get; } = Array.TrueForAll(operations, RecordCommands.IsRead);
 
     /// <inheritdoc cref="BatchTry.SenderConfirms"/>
     public bool SenderConfirms { get; set; }
@@ -81,13 +81,13 @@ internal sealed class Batch(Job[] jobs, bool isAlone, BatchReceipt receipt)
     {
         SetReply(index, reply);
         _unlogged.Add(index);
-        jobs[index].Footprint?.IsKnown = reply is not (Reply.Skipped or Reply.Error { Cause: not null });
+        operations[index].Footprint?.IsKnown = reply is not (Reply.Skipped or Reply.Error { Cause: not null });
         if (hasChanged)
         {
-            (_hasChanged ??= new bool[jobs.Length])[index] = true;
+            (_hasChanged ??= new bool[operations.Length])[index] = true;
         }
 
-        if (reply is Reply.Skipped or Reply.Error { Cause: not null } or Reply.Error { Code: RefusalCode.JobTooLarge })
+        if (reply is Reply.Skipped or Reply.Error { Cause: not null } or Reply.Error { Code: RefusalCode.OperationTooLarge })
         {
             SkipLaterOperationsOf(index);
         }
@@ -96,7 +96,7 @@ internal sealed class Batch(Job[] jobs, bool isAlone, BatchReceipt receipt)
     /// <summary>Sends all operations that have not run back to their sender.</summary>
     public void SkipRest(Reply.Skipped reply)
     {
-        for (var index = 0; index < jobs.Length; index++)
+        for (var index = 0; index < operations.Length; index++)
         {
             if (IsOpen(index))
             {
@@ -122,7 +122,7 @@ internal sealed class Batch(Job[] jobs, bool isAlone, BatchReceipt receipt)
         for (var at = _unlogged.Count - 1; at >= 0; at--)
         {
             var index = _unlogged[at];
-            var client = jobs[index].Client;
+            var client = operations[index].Client;
             if (hasChanged[index] && client is not null)
             {
                 writers.Add(client);
@@ -136,7 +136,7 @@ internal sealed class Batch(Job[] jobs, bool isAlone, BatchReceipt receipt)
         }
 
         _unlogged.RemoveAll(index => hasChanged[index]);
-        var replies = JobCodec.Encode(needed.ConvertAll(index => _replies[index]!));
+        var replies = OperationCodec.Encode(needed.ConvertAll(index => _replies[index]!));
         var bytes = new ArrayBufferWriter<byte>(replies.Length + (Varint.BytesMax * 2) + (3 * needed.Count));
         var to = new ByteWriter(bytes);
         to.Counted(replies.Span);
@@ -152,9 +152,9 @@ internal sealed class Batch(Job[] jobs, bool isAlone, BatchReceipt receipt)
     public void Restore(ReadOnlyMemory<byte> logged)
     {
         var from = new ByteReader(logged);
-        foreach (var reply in JobCodec.DecodeReplies(from.Counted())!)
+        foreach (var reply in OperationCodec.DecodeReplies(from.Counted())!)
         {
-            SetReply(from.Number(limit: jobs.Length), reply);
+            SetReply(from.Number(limit: operations.Length), reply);
         }
 
         NeedsCommit = true;
@@ -167,7 +167,9 @@ internal sealed class Batch(Job[] jobs, bool isAlone, BatchReceipt receipt)
     /// <summary>Answers the tries that wait, once all that the operations have done and seen is committed.</summary>
     public void Answer(long commit, bool isConfirmed)
     {
-        Answer(new BatchAnswer.Ran([.. Footprint.Append(jobs, _replies!)], commit, isConfirmed) { Times = Times.AreLong ? Times : null });
+        Answer(
+            new BatchAnswer.Ran([.. Footprint.Append(operations, _replies!)], commit, isConfirmed) { Times = Times.AreLong ? Times : null }
+        );
 
         // No budget counts the replies of a receipt, and a later try can read again.
         if (!IsWrite && ReplyBytes > KeptReplyBytesMax && receipt.Batch == this)
@@ -188,15 +190,15 @@ internal sealed class Batch(Job[] jobs, bool isAlone, BatchReceipt receipt)
         _replies[index] = reply;
         _attempts?.Remove(index);
         _open--;
-        ReplyBytes += JobCodec.SizeBound(reply);
+        ReplyBytes += OperationCodec.SizeBound(reply);
     }
 
     // The sender may repeat the operation, split it, or merge it. The client's later ones must not pass it.
     private void SkipLaterOperationsOf(int first)
     {
-        for (var index = first + 1; index < jobs.Length && jobs[first].Client is { } client; index++)
+        for (var index = first + 1; index < operations.Length && operations[first].Client is { } client; index++)
         {
-            if (jobs[index].Client == client && IsOpen(index))
+            if (operations[index].Client == client && IsOpen(index))
             {
                 SetReply(index, Reply.SendAgain.Instance);
             }

@@ -91,7 +91,7 @@ internal abstract record BatchAnswer
     {
         if (this is Ran ran)
         {
-            return new PeerReply.OfLog(JobCodec.Encode(ran.Replies, ran.WriteHeader));
+            return new PeerReply.OfLog(OperationCodec.Encode(ran.Replies, ran.WriteHeader));
         }
 
         var bytes = new ArrayBufferWriter<byte>();
@@ -121,7 +121,7 @@ internal abstract record BatchAnswer
         var commit = from.Long();
         var isConfirmed = from.Bool();
         var times = from.Bool() ? LeaderTimes.Read(ref from) : null;
-        var replies = JobCodec.DecodeReplies(from.Memory(from.Rest().Length));
+        var replies = OperationCodec.DecodeReplies(from.Memory(from.Rest().Length));
         return replies is null ? null : new Ran(replies, commit, isConfirmed) { Times = times };
     }
 

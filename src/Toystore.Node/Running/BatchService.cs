@@ -38,7 +38,7 @@ internal sealed class BatchService(
     /// <summary>Sends a try of a batch to a node, which may be this one. Without operations it only asks who leads.</summary>
     /// <param name="via">The leader, or a voter that reaches it.</param>
     /// <param name="named">The name of the try.</param>
-    /// <param name="jobs">The operations.</param>
+    /// <param name="operations">The operations.</param>
     /// <param name="mayUseDigests">False to send all scripts with their sources.</param>
     /// <param name="deadline">The time after which no operation may begin.</param>
     /// <param name="cancellationToken">Ends the wait for another node.</param>
@@ -46,7 +46,7 @@ internal sealed class BatchService(
     public async ValueTask<BatchAnswer> SendAsync(
         NodeId via,
         BatchTry named,
-        Job[] jobs,
+        Operation[] operations,
         bool mayUseDigests,
         Deadline deadline,
         CancellationToken cancellationToken
@@ -56,7 +56,7 @@ internal sealed class BatchService(
         if (via == now.Self)
         {
             // A try that is given up may go on filling its footprints.
-            var own = Footprint.AreWanted(jobs) ? Array.ConvertAll(jobs, WithOwnFootprint) : jobs;
+            var own = Footprint.AreWanted(operations) ? Array.ConvertAll(operations, WithOwnFootprint) : operations;
             var running = RunAsync(named, own, deadline).AsTask();
             return running.IsCompleted || await Alarm.EndsBeforeAsync(running, deadline, wheel)
                 ? await running
@@ -64,8 +64,8 @@ internal sealed class BatchService(
         }
 
         // PeerService on the other node passes this request to AnswerAsync.
-        var digests = mayUseDigests ? _scripts.Choose(new NodeId(named.Term.Nonce), jobs) : null;
-        var bytes = Encode(named with { SenderConfirms = log.Confirms(named.Term) }, jobs, digests);
+        var digests = mayUseDigests ? _scripts.Choose(new NodeId(named.Term.Nonce), operations) : null;
+        var bytes = Encode(named with { SenderConfirms = log.Confirms(named.Term) }, operations, digests);
         var answer = BatchAnswer.Of(await peers.CallAsync(via, now.Epoch, new PeerRequest.RunBatch(bytes), deadline, cancellationToken));
 
         // A leader that has been replaced may have read its successor's records from the copies, beside older keys in its memory.
@@ -95,18 +95,18 @@ internal sealed class BatchService(
         var from = new ByteReader(message);
         _ = from.U8(max: PassedOn);
         var named = BatchTry.Read(ref from);
-        var jobs =
+        var operations =
             from.HasFailed ? null
             : from.IsAtEnd ? []
-            : JobCodec.DecodeJobs(from.Rest(), _scripts);
-        return (jobs is null ? BatchAnswer.NotTaken.Instance : await RunAsync(named, jobs, deadline)).ToReply();
+            : OperationCodec.DecodeOperations(from.Rest(), _scripts);
+        return (operations is null ? BatchAnswer.NotTaken.Instance : await RunAsync(named, operations, deadline)).ToReply();
     }
 
-    private static ReadOnlyMemory<byte> Encode(BatchTry named, Job[] jobs, Dictionary<WordList, string>? digests)
+    private static ReadOnlyMemory<byte> Encode(BatchTry named, Operation[] operations, Dictionary<WordList, string>? digests)
     {
-        if (jobs.Length > 0)
+        if (operations.Length > 0)
         {
-            return JobCodec.Encode(jobs, digests, WriteHeader);
+            return OperationCodec.Encode(operations, digests, WriteHeader);
         }
 
         var bytes = new ArrayBufferWriter<byte>();
@@ -120,26 +120,27 @@ internal sealed class BatchService(
         }
     }
 
-    private static Job WithOwnFootprint(Job job) => job.Footprint is null ? job : job with { Footprint = new Footprint() };
+    private static Operation WithOwnFootprint(Operation operation) =>
+        operation.Footprint is null ? operation : operation with { Footprint = new Footprint() };
 
     private BatchAnswer.NoLeader NoLeader() => new(rank.LacksQuorum() ? Readiness.Unable : log.Readiness);
 
     // A leader that cannot commit would only give its senders unknown outcomes.
-    private ValueTask<BatchAnswer> RunAsync(BatchTry named, Job[] jobs, Deadline deadline) =>
+    private ValueTask<BatchAnswer> RunAsync(BatchTry named, Operation[] operations, Deadline deadline) =>
         log.Tenure is not Tenure tenure || rank.LacksQuorum() ? new(NoLeader())
-        : jobs is [{ IsTransaction: false, Commands: [var request], Keys: [var key] }] && NodeCommands.Awaits(request)
-            ? PollAsync(tenure, named, jobs, key, deadline)
-        : tenure.RunAsync(named, jobs, deadline);
+        : operations is [{ IsTransaction: false, Commands: [var request], Keys: [var key] }] && NodeCommands.Awaits(request)
+            ? PollAsync(tenure, named, operations, key, deadline)
+        : tenure.RunAsync(named, operations, deadline);
 
     // Holds the reply back while the key has the version that the sender knows. A poll takes nothing, so no element is popped for a client
     // that has left.
-    private async ValueTask<BatchAnswer> PollAsync(Tenure tenure, BatchTry named, Job[] jobs, Key key, Deadline deadline)
+    private async ValueTask<BatchAnswer> PollAsync(Tenure tenure, BatchTry named, Operation[] operations, Key key, Deadline deadline)
     {
-        var request = jobs[0].Commands[0];
+        var request = operations[0].Commands[0];
         var waiter = waiters.Enter(key, new PlaceInLine(Poller: NumberAt(3) ?? 0, Ticket: NumberAt(4) ?? 0));
         try
         {
-            var answer = await tenure.RunAsync(named, jobs, deadline);
+            var answer = await tenure.RunAsync(named, operations, deadline);
             if (answer is not BatchAnswer.Ran { Replies: [Reply.Integer(var version)] } ran || version != NumberAt(2))
             {
                 return answer;

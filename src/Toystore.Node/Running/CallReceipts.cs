@@ -51,7 +51,7 @@ internal sealed class CallReceipts(TimeProvider time)
     {
         if (_byLane.TryGetValue(call.Lane, out var last) && call.Number <= last.Number)
         {
-            return call.Number == last.Number ? JobCodec.DecodeReplies(last.Reply)![0] : GivenUp;
+            return call.Number == last.Number ? OperationCodec.DecodeReplies(last.Reply)![0] : GivenUp;
         }
 
         var present = Math.Max(time.GetUtcNow().UtcTicks, Horizon + 1);
@@ -62,7 +62,7 @@ internal sealed class CallReceipts(TimeProvider time)
 
     /// <summary>Keeps the reply of a try that has run. Returns the receipt to log; null if there is none.</summary>
     public CallReceipt? Keep(CallTry call, Reply reply) =>
-        Settles(reply) ? Keep(call.Lane, call.Number, JobCodec.Encode([reply])) : default(CallReceipt?);
+        Settles(reply) ? Keep(call.Lane, call.Number, OperationCodec.Encode([reply])) : default(CallReceipt?);
 
     /// <summary>Reads a receipt that an earlier leader has logged.</summary>
     public void Replay(ref ByteReader from) => Keep(lane: from.U64(), number: (long)from.U64(), from.Counted().ToArray());

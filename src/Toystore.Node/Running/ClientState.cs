@@ -3,7 +3,7 @@ using Toystore.Commands;
 namespace Toystore.Node.Running;
 
 /// <summary>
-/// The state of a Redis client that affects how its requests are routed. The client's jobs keep their order.
+/// The state of a Redis client that affects how its requests are routed. The client's operations keep their order.
 /// </summary>
 internal class ClientState
 {
@@ -23,6 +23,6 @@ internal class ClientState
     /// <summary>Counts a key that a plain read has looked up.</summary>
     public virtual void CountLookup(bool isFound) { }
 
-    /// <summary>True if a request only reads, and names a key that the client watches (see <see cref="Job.IsStrict"/>).</summary>
+    /// <summary>True if a request only reads, and names a key that the client watches (see <see cref="Operation.IsStrict"/>).</summary>
     public virtual bool ReadsWatched(StoreCommand command, Words request) => false;
 }

@@ -16,7 +16,7 @@ internal sealed class CommandRunner(
     LongRuns longRuns,
     WriteBehind behind,
     KeyWaiters waiters,
-    JobQueries queries,
+    OperationQueries queries,
     NodeLimits limits,
     long openBytesMax,
     NodeRandom random,
@@ -33,7 +33,7 @@ internal sealed class CommandRunner(
     public Reply? Run(Batch batch, int index, out bool hasChanged)
     {
         hasChanged = false;
-        var job = batch.Jobs[index];
+        var operation = batch.Operations[index];
         var attempts = batch.AttemptsOf(index);
         if (attempts?.Query is { } query && (!query.IsCompleted || query.Result is not null))
         {
@@ -42,9 +42,9 @@ internal sealed class CommandRunner(
 
         // A key that has changed gets its next version only with its effect.
         if (
-            job is { IsTransaction: false, Keys: [var only] }
+            operation is { IsTransaction: false, Keys: [var only] }
             && Keys.IfOpen(only)?.Changes > 0
-            && NodeCommands.AsksVersion(job.Commands[0])
+            && NodeCommands.AsksVersion(operation.Commands[0])
         )
         {
             workspace.Flush();
@@ -59,12 +59,12 @@ internal sealed class CommandRunner(
         var seed = attempts?.Seed ?? random.Next();
         while (true)
         {
-            if (!TryOpenKeys(job, attempts, out var failure))
+            if (!TryOpenKeys(operation, attempts, out var failure))
             {
                 return failure;
             }
 
-            if (job.Place is { } place && !IsItsTurn(job, place))
+            if (operation.Place is { } place && !IsItsTurn(operation, place))
             {
                 return KeyWaiters.NotItsTurn;
             }
@@ -77,23 +77,23 @@ internal sealed class CommandRunner(
 
             var before = Keys.Journal.Count;
             Keys.Until = (batch.Deadline.Timestamp, time);
-            var outcome = execution.Run(Keys, job, seed, attempts?.Queries?.Results, isBrief: true);
+            var outcome = execution.Run(Keys, operation, seed, attempts?.Queries?.Results, isBrief: true);
             if (outcome.HasReplied && RecordsOf(Keys, before) < BriefRecordsMax)
             {
                 var reply = Checked(Keys, before, outcome.Reply);
-                execution.Report(Keys, job);
+                execution.Report(Keys, operation);
                 hasChanged = Keys.Journal.Count > before;
                 return reply;
             }
 
             Keys.UndoTo(before);
             attempts = batch.Park(index, seed);
-            if (outcome.Kind == JobOutcomeKind.NeedsKeys && !outcome.Missing.All(key => workspace.TryOpen(key, out _)))
+            if (outcome.Kind == RunOutcomeKind.NeedsKeys && !outcome.Missing.All(key => workspace.TryOpen(key, out _)))
             {
                 Scout(batch, index, seed);
             }
 
-            var refusal = Conclude(batch, index, outcome.HasReplied ? JobOutcome.NeedsThread : outcome);
+            var refusal = Conclude(batch, index, outcome.HasReplied ? RunOutcome.NeedsThread : outcome);
             if (refusal is not null || attempts.Query is { IsCompleted: false })
             {
                 return refusal;
@@ -104,26 +104,26 @@ internal sealed class CommandRunner(
     /// <summary>
     /// Returns the reply that a run has given its operation. Otherwise notes what it lacked for the next run, and returns null.
     /// </summary>
-    public Reply? Conclude(Batch batch, int index, JobOutcome outcome)
+    public Reply? Conclude(Batch batch, int index, RunOutcome outcome)
     {
         var attempts = batch.AttemptsOf(index)!;
         switch (outcome.Kind)
         {
-            case JobOutcomeKind.Replied:
+            case RunOutcomeKind.Replied:
                 return outcome.Reply;
-            case JobOutcomeKind.NeedsKeys when attempts.Unloaded.TryGetValue(outcome.Missing[0], out var failure): // the first is no guess
+            case RunOutcomeKind.NeedsKeys when attempts.Unloaded.TryGetValue(outcome.Missing[0], out var failure): // the first is no guess
                 return failure;
-            case JobOutcomeKind.NeedsKeys:
+            case RunOutcomeKind.NeedsKeys:
                 attempts.Found.UnionWith(outcome.Missing.Where(key => !attempts.Unloaded.ContainsKey(key)));
-                return ExcessOf(batch.Jobs[index], attempts);
-            case JobOutcomeKind.NeedsThread or JobOutcomeKind.NeedsQuery when !batch.IsAlone:
+                return ExcessOf(batch.Operations[index], attempts);
+            case RunOutcomeKind.NeedsThread or RunOutcomeKind.NeedsQuery when !batch.IsAlone:
                 return Reply.SendAlone.Instance;
-            case JobOutcomeKind.NeedsThread:
+            case RunOutcomeKind.NeedsThread:
                 attempts.IsLong = true;
                 return null;
             default:
                 attempts.Queries ??= new QueryState(outcome.Needed.Results, attempts.Seed);
-                attempts.Query = AskAsync(batch.Jobs[index], outcome.Needed.Query, attempts.Queries);
+                attempts.Query = AskAsync(batch.Operations[index], outcome.Needed.Query, attempts.Queries);
                 log.WakeAfter(attempts.Query);
                 return null;
         }
@@ -145,19 +145,19 @@ internal sealed class CommandRunner(
     }
 
     // A pop takes from the first of its keys that exists.
-    private bool IsItsTurn(Job pop, PlaceInLine place) =>
+    private bool IsItsTurn(Operation pop, PlaceInLine place) =>
         pop.FindAwaited().Keys.Where(key => Keys.TypeOf(key) != KeyType.None).Take(1).All(key => waiters.IsFirst(key, place));
 
     // All keys are asked for before any is waited for, so that they come together.
-    private bool TryOpenKeys(Job job, Attempts? attempts, out Reply? failure)
+    private bool TryOpenKeys(Operation operation, Attempts? attempts, out Reply? failure)
     {
         var areOpen = true;
         var bytesBound = 0L; // a key may be named many times
         failure = null;
-        foreach (var key in job.Keys)
+        foreach (var key in operation.Keys)
         {
             areOpen &= TryOpen(key, ref failure);
-            bytesBound += job.Keys.Length > 1 ? BytesOf(key) : 0;
+            bytesBound += operation.Keys.Length > 1 ? BytesOf(key) : 0;
         }
 
         foreach (var key in attempts?.Found ?? Enumerable.Empty<Key>())
@@ -173,10 +173,10 @@ internal sealed class CommandRunner(
             bytesBound += BytesOf(key);
         }
 
-        failure ??= bytesBound > openBytesMax ? ExcessOf(job, attempts) : null;
+        failure ??= bytesBound > openBytesMax ? ExcessOf(operation, attempts) : null;
         if (!areOpen && failure is null)
         {
-            workspace.Await([.. job.Keys, .. attempts?.Found ?? []]);
+            workspace.Await([.. operation.Keys, .. attempts?.Found ?? []]);
         }
 
         return areOpen && failure is null;
@@ -190,14 +190,14 @@ internal sealed class CommandRunner(
         return isOpen;
     }
 
-    private Reply.Error? ExcessOf(Job job, Attempts? attempts)
+    private Reply.Error? ExcessOf(Operation operation, Attempts? attempts)
     {
         if (attempts?.Found.Count > Keyspace.KeysMax)
         {
             return SizeErrors.Of($"A command, a transaction or a script may use at most {Keyspace.KeysMax} keys.");
         }
 
-        HashSet<Key> used = [.. job.Keys, .. attempts?.Found ?? []];
+        HashSet<Key> used = [.. operation.Keys, .. attempts?.Found ?? []];
         return used.Sum(BytesOf) > openBytesMax
             ? Errors.Of(
                 ErrorCause.TooLarge,
@@ -211,7 +211,8 @@ internal sealed class CommandRunner(
     // Returns the reply of a run, or undoes its changes and returns the reason why they cannot stay.
     private Reply Checked(Keyspace keys, int firstChange, Reply reply)
     {
-        var refusal = keys.Journal.Count > firstChange && JobCodec.SizeBound(reply) > JobCodec.BytesMax ? JobCodec.TooLarge : null;
+        var refusal =
+            keys.Journal.Count > firstChange && OperationCodec.SizeBound(reply) > OperationCodec.BytesMax ? OperationCodec.TooLarge : null;
         for (var index = firstChange; behind.MayRefuse && index < keys.Journal.Count; index++)
         {
             var change = keys.Journal[index];
@@ -234,7 +235,7 @@ internal sealed class CommandRunner(
         if (!longRuns.IsBusy)
         {
             Keys.Until = (batch.Deadline.Timestamp, time);
-            longRuns.Begin(batch, index, [.. batch.Jobs[index].Keys, .. attempts.Found], (keys, reply) => Checked(keys, 0, reply));
+            longRuns.Begin(batch, index, [.. batch.Operations[index].Keys, .. attempts.Found], (keys, reply) => Checked(keys, 0, reply));
         }
     }
 
@@ -242,18 +243,20 @@ internal sealed class CommandRunner(
     // keys without naming them, and would otherwise wait for their loads one after the other.
     private void Scout(Batch batch, int first, ulong seed)
     {
-        var later = batch.Jobs.Index().Skip(first).Where(each => batch.IsOpen(each.Index) && !RecordCommands.Has(each.Item));
-        var jobs = later.Take(ScoutedMax).Select(static each => each.Item).ToList();
-        if (jobs.Count == 1)
+        var later = batch.Operations.Index().Skip(first).Where(each => batch.IsOpen(each.Index) && !RecordCommands.Has(each.Item));
+        var operations = later.Take(ScoutedMax).Select(static each => each.Item).ToList();
+        if (operations.Count == 1)
         {
             return;
         }
 
-        jobs.ForEach(job => TryOpenKeys(job, attempts: null, out _));
+        operations.ForEach(operation => TryOpenKeys(operation, attempts: null, out _));
         var before = Keys.Journal.Count;
         try
         {
-            Keys.Guessing(() => Reply.Of(jobs.TrueForAll(job => execution.Run(Keys, job, seed, results: null, isBrief: true).HasReplied)));
+            Keys.Guessing(() =>
+                Reply.Of(operations.TrueForAll(operation => execution.Run(Keys, operation, seed, results: null, isBrief: true).HasReplied))
+            );
         }
         catch (KeysNeededException needed)
         {
@@ -273,7 +276,7 @@ internal sealed class CommandRunner(
         }
     }
 
-    private async Task<Reply?> AskAsync(Job job, Query query, QueryState state)
+    private async Task<Reply?> AskAsync(Operation operation, Query query, QueryState state)
     {
         // These ask the copies, which have to have all that memory has.
         if (query is Query.MoreKeys or Query.AllKeys or Query.Counts or Query.UpToDate)
@@ -284,6 +287,6 @@ internal sealed class CommandRunner(
         }
 
         await Task.Yield();
-        return await queries.RunAsync(job, query, state, Deadline.After(limits.Timeout, time));
+        return await queries.RunAsync(operation, query, state, Deadline.After(limits.Timeout, time));
     }
 }

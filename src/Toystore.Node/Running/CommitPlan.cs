@@ -376,43 +376,65 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
     private void AddHead(StoredKey key, CachedCollection? cached, CollectionHead head, PackedWrite? packed)
     {
         var collection = key.Content.Collection!;
-        if (cached is not null && !head.HasRecords)
+        if (cached is not null)
         {
-            head = head with { RecordGenerations = cached.Generations, Parents = [head.Generations[0]] };
-            cached.Packed = packed is null ? PackedOverlay.None : PackedOverlay.Of(collection);
-        }
-        else if (cached is not null && packed is not null && packed.Drops.Contains(true))
-        {
-            cached.Packed = cached.Packed.After(collection);
+            head = NoteRecords(cached, head, collection, packed);
         }
 
-        var awaitsUntil = cached is null || head.AwaitsUntil > cached.AwaitsUntil ? head.AwaitsUntil : cached.AwaitsUntil;
-        var isWhole = cached is null || cached.CompleteAtHeadDigest is not null;
-
-        // A leader that does not own the slot gets its floor only with the records that it loads.
-        var awaits = awaitsUntil != default && awaitsUntil > floors[Slot.Of(key.Key)] && awaitsUntil > key.Record.Context.Floor;
-        if (collection.Count == 0 && isWhole && !awaits)
+        var awaitsUntil = AwaitedUntil(key, cached, head);
+        var hasLoadedAll = cached is null || cached.CompleteAtHeadDigest is not null;
+        var isComplete = hasLoadedAll && awaitsUntil == default;
+        if (collection.Count == 0 && isComplete)
         {
             AddWithoutHead(key, null);
             return;
         }
 
-        var expiresAt = key.Content.ExpiresAt is { } moment ? UnixTime.From(moment) : default(UnixTime?);
-        var expiresBeforeLastField = expiresAt <= collection.EndsAt; // false if either is null
-        var next = head with
+        var next = WithExpiry(head, key.Content.ExpiresAt);
+        var expiresBeforeLastField = next.ExpiresAt <= collection.EndsAt; // false if either is null
+        next = next with
         {
-            Digest = isWhole ? cached?.Digest ?? 0 : null,
+            Digest = hasLoadedAll ? cached?.Digest ?? 0 : null,
             IsUnconfirmed = head.HasRecords && !IsAtomic,
             IsRepair = key.IsOnlyRepaired,
-            AwaitsUntil = awaits ? awaitsUntil : default,
-            ExpiresAt = expiresAt,
-            FieldsEndAt = isWhole && !awaits && !expiresBeforeLastField ? collection.EndsAt : null,
-            ExpirySetAt =
-                expiresAt == head.ExpiresAt
-                    ? head.ExpirySetAt
-                    : new UnixTime(Math.Max(now.Milliseconds, head.ExpirySetAt.Milliseconds + 1)),
+            AwaitsUntil = awaitsUntil,
+            FieldsEndAt = isComplete && !expiresBeforeLastField ? collection.EndsAt : null,
         };
         AddKey(key, next.ToValue(), ValueKind.Collection, cached, packed);
+    }
+
+    // Notes which elements of a collection with records stay packed. Returns its head, which has to name the generations of those records.
+    private static CollectionHead NoteRecords(CachedCollection cached, CollectionHead head, Collection collection, PackedWrite? packed)
+    {
+        if (!head.HasRecords)
+        {
+            cached.Packed = packed is null ? PackedOverlay.None : PackedOverlay.Of(collection);
+            return head with { RecordGenerations = cached.Generations, Parents = [head.Generations[0]] };
+        }
+
+        if (packed is not null && packed.Drops.Contains(true))
+        {
+            cached.Packed = cached.Packed.After(collection);
+        }
+
+        return head;
+    }
+
+    // Returns the clock reading up to which elements may still arrive; the default if a floor has passed it.
+    private HybridTime AwaitedUntil(StoredKey key, CachedCollection? cached, CollectionHead head)
+    {
+        var until = cached is null || head.AwaitsUntil > cached.AwaitsUntil ? head.AwaitsUntil : cached.AwaitsUntil;
+
+        // A leader that does not own the slot gets its floor only with the records that it loads.
+        return until != default && until > floors[Slot.Of(key.Key)] && until > key.Record.Context.Floor ? until : default;
+    }
+
+    // Of two concurrent heads, the one whose expiry was set later wins. So that time has to rise, whatever the clock says.
+    private CollectionHead WithExpiry(CollectionHead head, DateTimeOffset? moment)
+    {
+        var expiresAt = moment is { } at ? UnixTime.From(at) : default(UnixTime?);
+        var setAt = new UnixTime(Math.Max(now.Milliseconds, head.ExpirySetAt.Milliseconds + 1));
+        return expiresAt == head.ExpiresAt ? head : head with { ExpiresAt = expiresAt, ExpirySetAt = setAt };
     }
 
     private void AddWithoutHead(StoredKey key, Value? value)

@@ -25,37 +25,38 @@ internal sealed class Execution(CurrentCluster cluster, NodeCounters counters, A
 
     /// <summary>Runs an operation.</summary>
     /// <param name="keys">The open keys.</param>
-    /// <param name="job">The operation.</param>
+    /// <param name="operation">The operation.</param>
     /// <param name="seed">The seed of its random numbers.</param>
     /// <param name="results">The results of its queries so far.</param>
     /// <param name="isBrief">True on the log's loop, where a long operation is cut short.</param>
-    public JobOutcome Run(Keyspace keys, Job job, ulong seed, QueryResults? results, bool isBrief)
+    public RunOutcome Run(Keyspace keys, Operation operation, ulong seed, QueryResults? results, bool isBrief)
     {
         var topology = cluster.Now.Topology;
-        keys.Permit = job.User is { } name && topology.Access.Find(name) is { IsOn: true } user ? topology.Access.PermitOf(user) : null;
-        if (job.User is not null && keys.Permit is null)
+        keys.Permit =
+            operation.User is { } name && topology.Access.Find(name) is { IsOn: true } user ? topology.Access.PermitOf(user) : null;
+        if (operation.User is not null && keys.Permit is null)
         {
-            return JobOutcome.Replied(UnknownUser);
+            return RunOutcome.Replied(UnknownUser);
         }
 
         var before = keys.Journal.Count;
         try
         {
-            job.Footprint?.Clear();
-            keys.KeysRead = job.Footprint?.Read;
-            keys.BeginJob(seed, isBrief);
+            operation.Footprint?.Clear();
+            keys.KeysRead = operation.Footprint?.Read;
+            keys.BeginOperation(seed, isBrief);
             keys.UseResults(results);
             keys.Watched = _watched;
-            keys.Regions = topology.Regions.HasLocalKeys && !job.ReadsElements ? topology.Regions : RegionLayout.None;
-            var reply = RunCommands(keys, job, topology.Settings.Caches);
+            keys.Regions = topology.Regions.HasLocalKeys && !operation.ReadsElements ? topology.Regions : RegionLayout.None;
+            var reply = RunCommands(keys, operation, topology.Settings.Caches);
             keys.RequireReceivers();
-            return JobOutcome.Replied(reply);
+            return RunOutcome.Replied(reply);
         }
-        catch (Exception end) when (end is KeysNeededException or QueryNeededException or OrderNeededException or LongJobException)
+        catch (Exception end) when (end is KeysNeededException or QueryNeededException or OrderNeededException or LongOperationException)
         {
             keys.UndoTo(before);
             _ = keys.TakeRefusals();
-            return OutcomeOf(end, keys, job, isBrief);
+            return OutcomeOf(end, keys, operation, isBrief);
         }
         finally
         {
@@ -64,14 +65,14 @@ internal sealed class Execution(CurrentCluster cluster, NodeCounters counters, A
     }
 
     /// <summary>Counts the run that has given an operation its reply, and logs the commands that its scripts were refused.</summary>
-    public void Report(Keyspace keys, Job job)
+    public void Report(Keyspace keys, Operation operation)
     {
         if (keys.TakeRefusals() is { } refusals)
         {
-            noteRefusals(job.User!, refusals);
+            noteRefusals(operation.User!, refusals);
         }
 
-        if (job.IsScriptOrTransaction)
+        if (operation.IsScriptOrTransaction)
         {
             counters.CountScriptRun();
         }
@@ -79,39 +80,39 @@ internal sealed class Execution(CurrentCluster cluster, NodeCounters counters, A
         counters.CountLookups(keys.Lookups);
     }
 
-    private static JobOutcome OutcomeOf(Exception end, Keyspace keys, Job job, bool isBrief)
+    private static RunOutcome OutcomeOf(Exception end, Keyspace keys, Operation operation, bool isBrief)
     {
         switch (end)
         {
             case KeysNeededException { Keys: var missing } when keys.Regions.LocalPrefixAmong([.. missing]) is { } prefix:
-                return JobOutcome.Replied(job.SuitsLocalKeys ? JustLocal : Errors.LocalKey(prefix));
+                return RunOutcome.Replied(operation.SuitsLocalKeys ? JustLocal : Errors.LocalKey(prefix));
             case KeysNeededException { Keys: var missing }:
                 return missing.Any(static key => ElementKeys.Has(key.Span))
-                    ? JobOutcome.Replied(Errors.ReservedKey)
-                    : JobOutcome.NeedsKeys(missing);
+                    ? RunOutcome.Replied(Errors.ReservedKey)
+                    : RunOutcome.NeedsKeys(missing);
             case QueryNeededException needed:
-                return JobOutcome.NeedsQuery(needed);
+                return RunOutcome.NeedsQuery(needed);
             case OrderNeededException unsorted when !isBrief:
                 var collection = unsorted.Key.Found.Collection!;
                 collection.OpenAs = null; // or sorting would end the run again
                 collection.OrderOf(unsorted.Order);
                 collection.OpenAs = unsorted.Key;
-                return JobOutcome.Runnable;
+                return RunOutcome.Runnable;
             default:
-                return JobOutcome.NeedsThread;
+                return RunOutcome.NeedsThread;
         }
     }
 
-    private static Reply RunCommands(Keyspace keys, Job job, CacheMarks caches)
+    private static Reply RunCommands(Keyspace keys, Operation operation, CacheMarks caches)
     {
-        keys.Need(job.Keys);
-        if (!job.IsTransaction)
+        keys.Need(operation.Keys);
+        if (!operation.IsTransaction)
         {
-            var request = job.Commands[0];
-            var command = Job.CommandOf(request);
+            var request = operation.Commands[0];
+            var command = Operation.CommandOf(request);
 
             // The sender of an eviction may not know yet that the prefix is no longer a cache.
-            if (command.Name == NodeCommands.Evict && (job.Keys is not [var evicted] || caches.IndexOf(evicted.Span) < 0))
+            if (command.Name == NodeCommands.Evict && (operation.Keys is not [var evicted] || caches.IndexOf(evicted.Span) < 0))
             {
                 return NoCache;
             }
@@ -120,7 +121,7 @@ internal sealed class Execution(CurrentCluster cluster, NodeCounters counters, A
             return keys.Run(request);
         }
 
-        foreach (var (key, version) in job.Watched)
+        foreach (var (key, version) in operation.Watched)
         {
             if (keys[key].Changes > 0 || keys[key].Version != version)
             {
@@ -128,6 +129,6 @@ internal sealed class Execution(CurrentCluster cluster, NodeCounters counters, A
             }
         }
 
-        return keys.RunAll(job.Commands);
+        return keys.RunAll(operation.Commands);
     }
 }

@@ -4,15 +4,16 @@ using Toystore.Core;
 namespace Toystore.Node.Running;
 
 /// <summary>
-/// The keys that a job has really read and changed, for client-side caching. A script may use keys that it does not declare, and only the
-/// leader knows whether another client has written a key just before. The leader fills the footprint before the job is answered.
+/// The keys that an operation has really read and changed, for client-side caching. A script may use keys that it does not declare, and
+/// only the leader knows whether another client has written a key just before. The leader fills the footprint before the operation is
+/// answered.
 /// </summary>
 internal sealed class Footprint
 {
     private const int BatchBytesMax = 4 << 20; // of the footprints in one message; the others stay unknown
     private const int KeyBytesMin = 40;
 
-    /// <summary>False if the job has failed, or was answered from its receipt.</summary>
+    /// <summary>False if the operation has failed, or was answered from its receipt.</summary>
     public bool IsKnown { get; set; }
 
     /// <summary>The keys that its reading commands have used.</summary>
@@ -21,20 +22,22 @@ internal sealed class Footprint
     /// <summary>The keys that it has changed, each with its write if nothing else has changed the key in that effect.</summary>
     public Dictionary<Key, SoleWrite?> Changed { get; } = [];
 
-    /// <summary>True if any of these jobs has a footprint.</summary>
-    public static bool AreWanted(Job[] jobs) => Array.Exists(jobs, static job => job.Footprint is not null);
+    /// <summary>True if any of these operations has a footprint.</summary>
+    public static bool AreWanted(Operation[] operations) => Array.Exists(operations, static operation => operation.Footprint is not null);
 
-    /// <summary>Returns the replies of jobs for their sender. If any job has a footprint, one more reply carries them all.</summary>
-    public static IReadOnlyList<Reply> Append(Job[] jobs, IReadOnlyList<Reply> replies)
+    /// <summary>
+    /// Returns the replies of operations for their sender. If any operation has a footprint, one more reply carries them all.
+    /// </summary>
+    public static IReadOnlyList<Reply> Append(Operation[] operations, IReadOnlyList<Reply> replies)
     {
-        if (!AreWanted(jobs))
+        if (!AreWanted(operations))
         {
             return replies;
         }
 
         var all = new List<Reply>();
         var bytes = 0L;
-        foreach (var footprint in jobs.Select(static job => job.Footprint))
+        foreach (var footprint in operations.Select(static operation => operation.Footprint))
         {
             bytes += footprint?.Read.Concat(footprint.Changed.Keys).Sum(static key => (long)KeyBytesMin + key.Length) ?? 0;
             all.Add(footprint is { IsKnown: true } && bytes <= BatchBytesMax ? footprint.ToReply() : Reply.Null.Instance);
@@ -43,10 +46,12 @@ internal sealed class Footprint
         return [.. replies, new Reply.Array(all)];
     }
 
-    /// <summary>Undoes <see cref="Append"/>, and fills the footprints of the jobs. Returns null if the last reply is missing.</summary>
-    public static Reply[]? Extract(Job[] jobs, Reply[]? replies)
+    /// <summary>
+    /// Undoes <see cref="Append"/>, and fills the footprints of the operations. Returns null if the last reply is missing.
+    /// </summary>
+    public static Reply[]? Extract(Operation[] operations, Reply[]? replies)
     {
-        if (!AreWanted(jobs))
+        if (!AreWanted(operations))
         {
             return replies;
         }
@@ -56,9 +61,9 @@ internal sealed class Footprint
             return null;
         }
 
-        foreach (var (job, encoded) in jobs.Zip(all))
+        foreach (var (operation, encoded) in operations.Zip(all))
         {
-            if (job.Footprint is { } footprint)
+            if (operation.Footprint is { } footprint)
             {
                 footprint.IsKnown = footprint.TryFill(encoded);
             }
@@ -67,7 +72,7 @@ internal sealed class Footprint
         return answers;
     }
 
-    /// <summary>Forgets an earlier run of the job.</summary>
+    /// <summary>Forgets an earlier run of the operation.</summary>
     public void Clear()
     {
         IsKnown = false;
@@ -113,5 +118,5 @@ internal sealed class Footprint
     }
 }
 
-/// <summary>A write that carries the changes of one job only, with the digests of the key's container before and after it.</summary>
+/// <summary>A write that carries the changes of one operation only, with the digests of the key's container before and after it.</summary>
 internal readonly record struct SoleWrite(ulong Before, ulong After);

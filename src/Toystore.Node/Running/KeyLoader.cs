@@ -23,7 +23,7 @@ internal sealed class KeyLoader(
     CurrentCluster cluster
 )
 {
-    /// <summary>The reply to an operation whose collection does not fit into memory.</summary>
+    /// <summary>The reply to an operation whose key does not fit into memory.</summary>
     public static readonly Reply NoMemory = Errors.Of(
         ErrorCause.Transient,
         "The node ran out of memory while loading the key; nothing was done. If this persists, give the nodes more memory."
@@ -113,7 +113,7 @@ internal sealed class KeyLoader(
         // A copy with versions from outside the log is dropped if the stamp changes during the read (see Stamp). Its key is loaded again.
         var asked = stamp.Value;
         var wanted = group.ConvertAll(hot => new WantedRecord(hot.Key, keys.NeededIn(hot.Slot)));
-        var (copies, failure) = await owners.ReadAsync(wanted, LoadBytesMax);
+        var (copies, failure) = await ReadRecordsAsync(wanted);
         await log.Turn;
         foreach (var (hot, copy) in group.Zip(copies))
         {
@@ -131,6 +131,18 @@ internal sealed class KeyLoader(
             {
                 nameLoader.NoteAbsent(hot.Slot);
             }
+        }
+    }
+
+    private async Task<(Container?[] Copies, Reply? Failure)> ReadRecordsAsync(List<WantedRecord> wanted)
+    {
+        try
+        {
+            return await owners.ReadAsync(wanted, LoadBytesMax);
+        }
+        catch (OutOfMemoryException)
+        {
+            return (new Container?[wanted.Count], NoMemory);
         }
     }
 

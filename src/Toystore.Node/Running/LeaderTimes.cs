@@ -42,13 +42,15 @@ internal sealed class LeaderTimes
     }
 
     /// <summary>Adds the times to those of the batch's operations. Most of them share one object.</summary>
-    public void AddTo(Job[] jobs)
+    public void AddTo(Operation[] operations)
     {
         var shared = new OperationTimes(Load, TimeSpan.Zero, Disk);
-        foreach (var (index, job) in jobs.Index())
+        foreach (var (index, operation) in operations.Index())
         {
             var times = _runs is not null && _runs.TryGetValue(index, out var run) ? shared with { Run = run } : shared;
-            job.Times = job.Times is { } before ? new(before.Load + times.Load, before.Run + times.Run, before.Disk + times.Disk) : times;
+            operation.Times = operation.Times is { } before
+                ? new(before.Load + times.Load, before.Run + times.Run, before.Disk + times.Disk)
+                : times;
         }
     }
 

@@ -22,7 +22,7 @@ internal sealed class LongRuns(
     private readonly List<HotKey> _borrowed = [];
     private (Batch Batch, int Index, Task Running)? _run;
     private long _beganAt;
-    private JobOutcome _outcome;
+    private RunOutcome _outcome;
     private PlannedEffects? _effects;
 
     /// <summary>True while an operation is under way, or its result has not been taken.</summary>
@@ -33,7 +33,9 @@ internal sealed class LongRuns(
 
     /// <summary>True if a try of the same numbered write is under way.</summary>
     public bool IsRunning(CallTry call) =>
-        _run is var (batch, index, _) && batch.Jobs[index].Try is { } running && (running.Lane, running.Number) == (call.Lane, call.Number);
+        _run is var (batch, index, _)
+        && batch.Operations[index].Try is { } running
+        && (running.Lane, running.Number) == (call.Lane, call.Number);
 
     /// <summary>Begins an operation whose keys are open in the workspace.</summary>
     /// <param name="batch">Its batch.</param>
@@ -59,13 +61,13 @@ internal sealed class LongRuns(
 
         _beganAt = time.GetTimestamp();
         var attempts = batch.AttemptsOf(index)!;
-        var running = runAside(() => Run(batch.Jobs[index], attempts, check));
+        var running = runAside(() => Run(batch.Operations[index], attempts, check));
         _run = (batch, index, running);
         log.WakeAfter(running);
     }
 
     /// <summary>Logs the effects of an operation that has ended, and gives its keys back. Returns null if none has ended.</summary>
-    public (Batch Batch, int Index, JobOutcome Outcome, bool HasChanged)? TakeResult()
+    public (Batch Batch, int Index, RunOutcome Outcome, bool HasChanged)? TakeResult()
     {
         if (_run is not (var batch, var index, { IsCompleted: true } running))
         {
@@ -81,7 +83,7 @@ internal sealed class LongRuns(
         _effects = null;
         if (effects is not null)
         {
-            workspace.Log(keys, effects, batch.Jobs[index].Footprint);
+            workspace.Log(keys, effects, batch.Operations[index].Footprint);
         }
 
         keys.End();
@@ -89,17 +91,17 @@ internal sealed class LongRuns(
         return (batch, index, _outcome, effects is not null);
     }
 
-    private void Run(Job job, Attempts attempts, Func<Keyspace, Reply, Reply> check)
+    private void Run(Operation operation, Attempts attempts, Func<Keyspace, Reply, Reply> check)
     {
         do
         {
-            _outcome = execution.Run(keys, job, attempts.Seed, attempts.Queries?.Results, isBrief: false);
-        } while (_outcome.Kind == JobOutcomeKind.Runnable);
+            _outcome = execution.Run(keys, operation, attempts.Seed, attempts.Queries?.Results, isBrief: false);
+        } while (_outcome.Kind == RunOutcomeKind.Runnable);
 
         if (_outcome.HasReplied)
         {
-            _outcome = JobOutcome.Replied(check(keys, _outcome.Reply));
-            execution.Report(keys, job);
+            _outcome = RunOutcome.Replied(check(keys, _outcome.Reply));
+            execution.Report(keys, operation);
             _effects = keys.Journal.Count > 0 ? planner.Plan(keys) : null;
         }
     }

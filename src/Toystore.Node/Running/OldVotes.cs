@@ -11,7 +11,7 @@ namespace Toystore.Node.Running;
 
 /// <summary>
 /// The promises and votes that a release with ballots has left on this node's disk. The log's first leader reads them (<see
-/// cref="Inheritance"/>). As a background job it deletes them, so it is started only once the log is open.
+/// cref="Inheritance"/>). As a background operation it deletes them, so it is started only once the log is open.
 /// </summary>
 internal sealed class OldVotes(
     CurrentCluster cluster,

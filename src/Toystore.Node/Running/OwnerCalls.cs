@@ -49,14 +49,16 @@ internal sealed class OwnerCalls(
     /// <summary>Asks one owner. Returns null if it has not answered in time.</summary>
     public async Task<OwnerAnswer?> AskAsync(NodeId owner, OwnerRequest request, Deadline deadline)
     {
-        try
+        var now = cluster.Now;
+        if (owner == now.Self)
         {
-            return await CallAsync(owner, request, deadline);
+            await Task.Yield(); // leave the log's loop
+            var answering = own.AnswerAsync(request).AsTask();
+            return answering.IsCompleted || await Alarm.EndsBeforeAsync(answering, deadline, wheel) ? await answering : null;
         }
-        catch (OutOfMemoryException)
-        {
-            return null; // the callers try again, and would otherwise wait for the rest of the term
-        }
+
+        var reply = await peers.CallAsync(owner, now.Epoch, new PeerRequest.ToOwner(request.Encode()), deadline, CancellationToken.None);
+        return reply is PeerReply.OfLog(var bytes) ? OwnerAnswer.Decode(bytes) : null;
     }
 
     /// <summary>
@@ -130,20 +132,6 @@ internal sealed class OwnerCalls(
             from = next;
             return LoadStep.Done;
         }
-    }
-
-    private async Task<OwnerAnswer?> CallAsync(NodeId owner, OwnerRequest request, Deadline deadline)
-    {
-        var now = cluster.Now;
-        if (owner == now.Self)
-        {
-            await Task.Yield(); // leave the log's loop
-            var answering = own.AnswerAsync(request).AsTask();
-            return answering.IsCompleted || await Alarm.EndsBeforeAsync(answering, deadline, wheel) ? await answering : null;
-        }
-
-        var reply = await peers.CallAsync(owner, now.Epoch, new PeerRequest.ToOwner(request.Encode()), deadline, CancellationToken.None);
-        return reply is PeerReply.OfLog(var bytes) ? OwnerAnswer.Decode(bytes) : null;
     }
 
     // Asks the owners of a slot one after the other, and again after a pause, for as long as the load gets further.

@@ -14,37 +14,37 @@ internal static class RecordCommands
     /// <summary>
     /// Returns <see cref="NodeCommands.Read"/>. <paramref name="seen"/>: a container that was read under the stamp, if any.
     /// </summary>
-    public static Job Read(Key key, long stamp, Container? seen) =>
-        JobOf(seen is null ? Words.Of(NodeCommands.Read, key, stamp) : Words.Of(NodeCommands.Read, key, stamp, BytesOf(seen)));
+    public static Operation Read(Key key, long stamp, Container? seen) =>
+        OperationOf(seen is null ? Words.Of(NodeCommands.Read, key, stamp) : Words.Of(NodeCommands.Read, key, stamp, BytesOf(seen)));
 
     /// <summary>Returns <see cref="NodeCommands.Read"/> for a container that its caller brings to the owners.</summary>
-    public static Job ReadToCopy(Key key) => JobOf(Words.Of(NodeCommands.Read, key, "copy"));
+    public static Operation ReadToCopy(Key key) => OperationOf(Words.Of(NodeCommands.Read, key, "copy"));
 
     /// <summary>True for the request of <see cref="ReadToCopy"/>.</summary>
     public static bool IsToCopy(WordList read) => read[2].Span.SequenceEqual("copy"u8);
 
     /// <summary>
-    /// Returns <see cref="NodeCommands.Read"/> for a caller that has a copy. For a large container that the owners should have, the reply is
-    /// an array with only its digest.
+    /// Returns <see cref="NodeCommands.Read"/> for a caller that has a copy. For a large container that the owners should have, the reply
+    /// is an array with only its digest.
     /// </summary>
-    public static Job ReadAsOwner(Key key) => JobOf(Words.Of(NodeCommands.Read, key, "owner"));
+    public static Operation ReadAsOwner(Key key) => OperationOf(Words.Of(NodeCommands.Read, key, "owner"));
 
     /// <summary>True for the request of <see cref="ReadAsOwner"/>.</summary>
     public static bool IsOfOwner(WordList read) => read[2].Span.SequenceEqual("owner"u8);
 
     /// <summary>Returns <see cref="NodeCommands.Values"/>.</summary>
-    public static Job Values(ReadOnlyMemory<byte> keys) => JobOf(Words.Of(NodeCommands.Values, keys));
+    public static Operation Values(ReadOnlyMemory<byte> keys) => OperationOf(Words.Of(NodeCommands.Values, keys));
 
     /// <summary>True for <see cref="NodeCommands.Read"/> and <see cref="NodeCommands.Values"/>.</summary>
-    public static bool IsRead(Job job) =>
-        !job.IsTransaction && Job.CommandOf(job.Commands[0]).Name is NodeCommands.Read or NodeCommands.Values;
+    public static bool IsRead(Operation operation) =>
+        !operation.IsTransaction && Operation.CommandOf(operation.Commands[0]).Name is NodeCommands.Read or NodeCommands.Values;
 
     /// <summary>Returns <see cref="NodeCommands.Write"/>.</summary>
-    public static Job Write(PeerRequest.CoordinateWrite write) =>
+    public static Operation Write(PeerRequest.CoordinateWrite write) =>
         new([Words.Of(NodeCommands.Write, write.Key, Encode(write.Write)).Kept()]) { Try = write.Options.Try };
 
     /// <summary>Returns <see cref="NodeCommands.Sync"/> for records that were read under a stamp.</summary>
-    public static Job Sync(long stamp, IEnumerable<(Key Key, Container Container)> records)
+    public static Operation Sync(long stamp, IEnumerable<(Key Key, Container Container)> records)
     {
         var bytes = new ArrayBufferWriter<byte>();
         foreach (var (key, container) in records)
@@ -52,28 +52,29 @@ internal static class RecordCommands
             RecordPart.WriteRecord(new ByteWriter(bytes), key, container);
         }
 
-        return JobOf(Words.Of(NodeCommands.Sync, stamp, bytes.WrittenMemory));
+        return OperationOf(Words.Of(NodeCommands.Sync, stamp, bytes.WrittenMemory));
     }
 
     /// <summary>True for <see cref="NodeCommands.Sync"/>.</summary>
-    public static bool IsSync(Job job) => !job.IsTransaction && Job.CommandOf(job.Commands[0]).Name == NodeCommands.Sync;
+    public static bool IsSync(Operation operation) =>
+        !operation.IsTransaction && Operation.CommandOf(operation.Commands[0]).Name == NodeCommands.Sync;
 
     /// <summary>Returns <see cref="NodeCommands.Flush"/>.</summary>
-    public static Job Flush(FlushScope scope) => JobOf(Words.Of(NodeCommands.Flush, (int)scope));
+    public static Operation Flush(FlushScope scope) => OperationOf(Words.Of(NodeCommands.Flush, (int)scope));
 
     /// <summary>Returns <see cref="NodeCommands.Barrier"/>.</summary>
-    public static Job Barrier() => JobOf(Words.Of(NodeCommands.Barrier));
+    public static Operation Barrier() => OperationOf(Words.Of(NodeCommands.Barrier));
 
     /// <summary>Returns <see cref="NodeCommands.Pause"/>.</summary>
-    public static Job Pause(long id) => JobOf(Words.Of(NodeCommands.Pause, id));
+    public static Operation Pause(long id) => OperationOf(Words.Of(NodeCommands.Pause, id));
 
     /// <summary>Returns <see cref="NodeCommands.Resume"/>.</summary>
-    public static Job Resume(long id) => JobOf(Words.Of(NodeCommands.Resume, id));
+    public static Operation Resume(long id) => OperationOf(Words.Of(NodeCommands.Resume, id));
 
     /// <summary>True for one of these operations.</summary>
-    public static bool Has(Job job) =>
-        !job.IsTransaction
-        && Job.CommandOf(job.Commands[0])
+    public static bool Has(Operation operation) =>
+        !operation.IsTransaction
+        && Operation.CommandOf(operation.Commands[0])
             is {
                 Users: CommandUsers.Nodes,
                 Name: NodeCommands.Read
@@ -87,7 +88,8 @@ internal static class RecordCommands
             };
 
     /// <summary>True for the operations that write no key of their own, but change the log.</summary>
-    public static bool ChangesLog(Job job) => Has(job) && Job.CommandOf(job.Commands[0]).Name is NodeCommands.Sync or NodeCommands.Barrier;
+    public static bool ChangesLog(Operation operation) =>
+        Has(operation) && Operation.CommandOf(operation.Commands[0]).Name is NodeCommands.Sync or NodeCommands.Barrier;
 
     /// <summary>Encodes a container as a word or a reply.</summary>
     public static byte[] BytesOf(Container container)
@@ -112,7 +114,7 @@ internal static class RecordCommands
         return from.IsWhole ? outcome : null;
     }
 
-    private static Job JobOf(Words request) => new([request.Kept()]);
+    private static Operation OperationOf(Words request) => new([request.Kept()]);
 
     private static byte[] Encode(Action<FrameWriter> write)
     {

@@ -30,8 +30,8 @@ internal sealed class RecordRunner(
     /// <summary>Runs an operation while no key is open. Returns null if it has to wait.</summary>
     public Reply? Run(Batch batch, int index)
     {
-        var request = batch.Jobs[index].Commands[0];
-        return Job.CommandOf(request).Name switch
+        var request = batch.Operations[index].Commands[0];
+        return Operation.CommandOf(request).Name switch
         {
             NodeCommands.Read or NodeCommands.Write when cluster.Now.IsLocal(request.Word(1)) => Execution.JustLocal,
             NodeCommands.Read => Read(request, batch),
@@ -181,7 +181,7 @@ internal sealed class RecordRunner(
         var attempts = batch.Park(index, seed: 0);
         if (attempts.Flush is null)
         {
-            if (batch.Jobs[index].Commands[0].TryInteger(1, out var scope) && (FlushScope)scope == FlushScope.Caches)
+            if (batch.Operations[index].Commands[0].TryInteger(1, out var scope) && (FlushScope)scope == FlushScope.Caches)
             {
                 announcer.SealCaches();
             }

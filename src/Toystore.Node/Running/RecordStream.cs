@@ -128,10 +128,8 @@ internal sealed class RecordStream(
 
     private async Unawaited SendAsync(OwnerRequest.Store request, long end)
     {
-        var timeout = 5 * limits.TimeoutOf(request.Parts.Sum(static part => part.Weight));
-        var answer = await calls.AskAsync(owner, request, Deadline.After(request.Parts.Count == 0 ? limits.Timeout : timeout, time));
+        var stored = await AskAsync(request);
         await log.Turn;
-        var stored = answer as OwnerAnswer.Stored;
         _hasSaidFull = stored?.IsFull ?? _hasSaidFull;
         if (stored is not { IsDone: true })
         {
@@ -169,5 +167,19 @@ internal sealed class RecordStream(
         }
 
         Passed = 0;
+    }
+
+    // Returns null if the owner has not answered, or this node lacks the memory. The stream tries again in both cases.
+    private async Task<OwnerAnswer.Stored?> AskAsync(OwnerRequest.Store request)
+    {
+        var timeout = request.Parts.Count == 0 ? limits.Timeout : 5 * limits.TimeoutOf(request.Parts.Sum(static part => part.Weight));
+        try
+        {
+            return await calls.AskAsync(owner, request, Deadline.After(timeout, time)) as OwnerAnswer.Stored;
+        }
+        catch (OutOfMemoryException)
+        {
+            return null;
+        }
     }
 }

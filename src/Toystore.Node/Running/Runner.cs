@@ -120,10 +120,10 @@ internal sealed class Runner(
     {
         _parkedClients.Clear();
         var hasParked = false;
-        for (var index = 0; index < batch.Jobs.Length && !longRuns.IsRunning(batch); index++)
+        for (var index = 0; index < batch.Operations.Length && !longRuns.IsRunning(batch); index++)
         {
-            var job = batch.Jobs[index];
-            if (!batch.IsOpen(index) || (hasParked && job.Client is { } waiting && _parkedClients.Contains(waiting)))
+            var operation = batch.Operations[index];
+            if (!batch.IsOpen(index) || (hasParked && operation.Client is { } waiting && _parkedClients.Contains(waiting)))
             {
                 continue;
             }
@@ -132,7 +132,7 @@ internal sealed class Runner(
             {
                 batch.SkipRest(Reply.SendAgain.Instance);
             }
-            else if (job.IsScriptOrTransaction && endAt.HasPassed(time))
+            else if (operation.IsScriptOrTransaction && endAt.HasPassed(time))
             {
                 LogReplies(batch);
                 return;
@@ -140,7 +140,7 @@ internal sealed class Runner(
             else if (!TryRun(batch, index))
             {
                 hasParked = true;
-                _parkedClients.Add(job.Client!);
+                _parkedClients.Add(operation.Client!);
             }
         }
 
@@ -163,10 +163,10 @@ internal sealed class Runner(
 
     private bool TryRun(Batch batch, int index)
     {
-        var job = batch.Jobs[index];
+        var operation = batch.Operations[index];
 
         // While the log is stuck, the entry with a receipt may never be committed.
-        if (job.Try is { } call && !entries.IsStuck)
+        if (operation.Try is { } call && !entries.IsStuck)
         {
             if (longRuns.IsRunning(call))
             {
@@ -183,20 +183,20 @@ internal sealed class Runner(
         var began = time.GetTimestamp();
         Reply? reply;
         bool hasChanged;
-        if (entries.IsStuck && (job.IsWrite || job.Try is not null || RecordCommands.ChangesLog(job)))
+        if (entries.IsStuck && (operation.IsWrite || operation.Try is not null || RecordCommands.ChangesLog(operation)))
         {
             var advice = log.DiskProblem ?? "See `toystore status`.";
             reply = Errors.Of(ErrorCause.ReadOnly, $"Too few voting nodes have a disk that takes writes; nothing was done. {advice}");
             hasChanged = false;
         }
-        else if (RecordCommands.Has(job))
+        else if (RecordCommands.Has(operation))
         {
             workspace.Flush();
             var before = entries.Bytes;
             reply = records.Run(batch, index);
-            hasChanged = job.IsWrite && entries.Bytes > before;
+            hasChanged = operation.IsWrite && entries.Bytes > before;
         }
-        else if (job is { IsWrite: true, Footprint: { } footprint })
+        else if (operation is { IsWrite: true, Footprint: { } footprint })
         {
             // A client that caches keys needs to know the versions that its own write has found and left.
             workspace.Flush();
@@ -221,7 +221,7 @@ internal sealed class Runner(
     private void Finish(Batch batch, int index, Reply reply, bool hasChanged)
     {
         batch.Finish(index, reply, hasChanged);
-        if (batch.Jobs[index].Try is { } call && receipts.Keep(call, reply) is { } receipt)
+        if (batch.Operations[index].Try is { } call && receipts.Keep(call, reply) is { } receipt)
         {
             entries.Add(receipt);
         }

@@ -27,18 +27,18 @@ internal sealed class ScriptDigests
     private readonly HashSet<(NodeId Leader, string Digest)> _sent = [];
     private readonly ScriptSources _received = new();
 
-    /// <summary>Returns the name under which a request travels with a digest. No job has such a command otherwise.</summary>
-    public static ReadOnlySpan<byte> NameOf(Words request) => Job.CommandOf(request).Name == "eval" ? "evalsha"u8 : "evalsha_ro"u8;
+    /// <summary>Returns the name under which a request travels with a digest. No operation has such a command otherwise.</summary>
+    public static ReadOnlySpan<byte> NameOf(Words request) => Operation.CommandOf(request).Name == "eval" ? "evalsha"u8 : "evalsha_ro"u8;
 
     /// <summary>Returns the digests of the requests whose sources a leader has been sent before; null if there are none.</summary>
-    public Dictionary<WordList, string>? Choose(NodeId leader, Job[] jobs)
+    public Dictionary<WordList, string>? Choose(NodeId leader, Operation[] operations)
     {
         Dictionary<WordList, string>? digests = null;
-        foreach (var job in jobs)
+        foreach (var operation in operations)
         {
-            for (var index = 0; index < job.Commands.Count; index++)
+            for (var index = 0; index < operation.Commands.Count; index++)
             {
-                var request = job.Commands[index];
+                var request = operation.Commands[index];
                 if (DigestOf(request) is { } digest && !IsFirstSending(leader, digest))
                 {
                     (digests ??= [])[request] = digest;
@@ -79,7 +79,7 @@ internal sealed class ScriptDigests
     private static bool IsWorthDigest(ReadOnlyMemory<byte> source) => source.Length is >= SourceBytesMin and <= SourceBytesMax;
 
     private static string? DigestOf(WordList request) =>
-        Job.CommandOf(request).IsScript && IsWorthDigest(request[1]) ? Script.DigestOfSource(request[1]) : null;
+        Operation.CommandOf(request).IsScript && IsWorthDigest(request[1]) ? Script.DigestOfSource(request[1]) : null;
 
     private bool IsFirstSending(NodeId leader, string digest)
     {

@@ -50,10 +50,10 @@ internal sealed class Tenure(
     public IEnumerable<OwedWrites> Owed => behind.Streams.Select(static stream => stream.Debt.Owed).OfType<OwedWrites>();
 
     /// <summary>Runs a try of a batch, or finds its replies. Safe to call from any thread.</summary>
-    public ValueTask<BatchAnswer> RunAsync(BatchTry named, Job[] jobs, Deadline deadline)
+    public ValueTask<BatchAnswer> RunAsync(BatchTry named, Operation[] operations, Deadline deadline)
     {
         var waiting = new Completion<BatchAnswer>();
-        log.Post(() => Admit(named, jobs, deadline, waiting));
+        log.Post(() => Admit(named, operations, deadline, waiting));
         return waiting.Result;
     }
 
@@ -89,7 +89,7 @@ internal sealed class Tenure(
         }
     }
 
-    private void Admit(BatchTry named, Job[] jobs, Deadline deadline, Completion<BatchAnswer> waiting)
+    private void Admit(BatchTry named, Operation[] operations, Deadline deadline, Completion<BatchAnswer> waiting)
     {
         var last = receipts.Of(named.Sender);
         if (_isOver || named.Number < last?.Number)
@@ -99,7 +99,7 @@ internal sealed class Tenure(
         }
 
         // Without a receipt, the batch may have run for a sender that was forgotten since.
-        if (jobs.Length == 0 || named.Term != self.Term || (last is null && named.Known < receipts.Horizon))
+        if (operations.Length == 0 || named.Term != self.Term || (last is null && named.Known < receipts.Horizon))
         {
             waiting.Complete(new BatchAnswer.Leads(self, log.Commit));
             return;
@@ -113,7 +113,7 @@ internal sealed class Tenure(
         }
 
         var isNew = receipt.Batch is null;
-        var batch = receipt.Batch ??= new Batch(jobs, named.IsAlone, receipt);
+        var batch = receipt.Batch ??= new Batch(operations, named.IsAlone, receipt);
         batch.SenderConfirms = named.SenderConfirms;
         batch.Deadline = deadline;
         batch.BeginBy = Deadline.After(deadline.Remaining(clock) - named.Spare, clock);

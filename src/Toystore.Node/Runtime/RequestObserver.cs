@@ -16,7 +16,7 @@ namespace Toystore.Node.Runtime;
 internal sealed class RequestObserver(NodeId self, NodeCounters counters, Foreground foreground, RequestMetrics? metrics, TimeProvider time)
 {
     /// <summary>The sampler's decisions about the next reads of single values.</summary>
-    public SamplingDecisions Gets { get; } = new(Operation.Get.Name!);
+    public SamplingDecisions Gets { get; } = new(RequestKind.Get.Name!);
 
     /// <summary>True if anybody listens to metrics or spans. Otherwise a request needs no name and no key.</summary>
     public bool HasListeners => metrics is { AreWanted: true } || Spans.AreWanted;
@@ -25,43 +25,43 @@ internal sealed class RequestObserver(NodeId self, NodeCounters counters, Foregr
     /// Begins a request, which the caller has to end once. If it is sampled, its span is current until then, so call this in the async
     /// method that carries it out.
     /// </summary>
-    public Request Begin(Operation operation, Key? key = null) =>
-        new(this, operation, time.GetTimestamp(), Spans.AreWanted && operation.Name is not null ? StartSpan(operation, key) : null);
+    public Request Begin(RequestKind kind, Key? key = null) =>
+        new(this, kind, time.GetTimestamp(), Spans.AreWanted && kind.Name is not null ? StartSpan(kind, key) : null);
 
     /// <summary>Records requests that have ended alike, and had begun together at the timestamp <paramref name="began"/>.</summary>
-    public void Record(Operation operation, int requests, long began, RequestError? error)
+    public void Record(RequestKind kind, int requests, long began, RequestError? error)
     {
         if (requests == 0)
         {
             return;
         }
 
-        counters.CountRequests(operation.Writes, requests, haveFailed: error is { IsFailure: true });
+        counters.CountRequests(kind.Writes, requests, haveFailed: error is { IsFailure: true });
 
         // Listings and refusals do not steer background work: listings are slow and refusals are fast, whatever that work does.
         var isRefusal = error is not null && (error == RequestError.Overloaded || error == RequestError.Invalid);
-        if (operation != Operation.List && !isRefusal)
+        if (kind != RequestKind.List && !isRefusal)
         {
             foreground.Observe(began);
         }
 
-        if (metrics is { AreWanted: true } && operation.Name is { } name)
+        if (metrics is { AreWanted: true } && kind.Name is { } name)
         {
             metrics.Record(name, requests, time.GetElapsedTime(began).TotalSeconds, error?.Name);
         }
     }
 
-    private Activity? StartSpan(Operation operation, Key? key)
+    private Activity? StartSpan(RequestKind kind, Key? key)
     {
         var span =
-            Activity.Current is not null ? Spans.Create(operation.Name!, ActivityKind.Internal)
-            : operation == Operation.Get ? Gets.Take()
-            : Spans.Create(operation.Name!, ActivityKind.Server);
+            Activity.Current is not null ? Spans.Create(kind.Name!, ActivityKind.Internal)
+            : kind == RequestKind.Get ? Gets.Take()
+            : Spans.Create(kind.Name!, ActivityKind.Server);
         return span?.StartRequest(self, key);
     }
 
     /// <summary>A request that has begun. The default value stands for work that is not observed.</summary>
-    internal readonly struct Request(RequestObserver? observer, Operation operation, long began, Activity? span)
+    internal readonly struct Request(RequestObserver? observer, RequestKind kind, long began, Activity? span)
     {
         /// <summary>Ends a read, and returns its outcome.</summary>
         public ReadOutcome End(ReadOutcome outcome) => End(outcome, RequestError.Of(outcome));
@@ -82,7 +82,7 @@ internal sealed class RequestObserver(NodeId self, NodeCounters counters, Foregr
         /// <summary>Ends a request, and returns its result. <paramref name="error"/>: null if the request was done.</summary>
         public T End<T>(T result, RequestError? error)
         {
-            observer?.Record(operation, requests: 1, began, error);
+            observer?.Record(kind, requests: 1, began, error);
             if (error is not null)
             {
                 span.Fail(error.Name);

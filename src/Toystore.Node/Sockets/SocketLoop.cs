@@ -23,7 +23,7 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
 
     private const int EventsMax = 64;
     private const int StepsMax = 1024; // between two polls of the sockets
-    private const int ActionsOfIterationMax = 128; // the objects of more jobs would not stay in the processor's cache until they run
+    private const int ActionsOfIterationMax = 128; // the objects of more operations would not stay in the processor's cache until they run
     private const int ThreadsMax = 16;
 
     [ThreadStatic]

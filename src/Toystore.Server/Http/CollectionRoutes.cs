@@ -212,7 +212,7 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
             return;
         }
 
-        using var turn = await rooms.Jobs.TakeAsync(body.Length);
+        using var turn = await rooms.Operations.TakeAsync(body.Length);
         if (!turn.IsThere)
         {
             await Answer.Problem(context, Problem.NoRoomForBody);

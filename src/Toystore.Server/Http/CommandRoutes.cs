@@ -163,7 +163,7 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
 
     private async ValueTask ExecuteAsync(HttpContext context, byte[] body, bool isTransaction)
     {
-        using var turn = await rooms.Jobs.TakeAsync(body.Length);
+        using var turn = await rooms.Operations.TakeAsync(body.Length);
         if (!turn.IsThere)
         {
             await Answer.Problem(context, Problem.NoRoomForBody);

@@ -73,11 +73,11 @@ internal sealed record Command(string Name, int Arity, CommandAction RunAsync)
     /// <summary>The function that says whether a request has to be alone (<see cref="IsAlone"/>); null if all are alike.</summary>
     public Func<Words, bool>? MustBeAlone { get; init; }
 
-    /// <summary>True if its requests are jobs, which need not wait for each other (<see cref="ConnectionRuns"/>).</summary>
+    /// <summary>True if its requests are operations, which need not wait for each other (<see cref="ConnectionRuns"/>).</summary>
     public bool IsQueued { get; init; }
 
     /// <summary>True if a leader runs its requests: those that are queued, and <c>EXEC</c>.</summary>
-    public bool IsJob => IsQueued || Name == "exec";
+    public bool IsOperation => IsQueued || Name == "exec";
 
     /// <summary>True if a request only reads keys, and can run again when its reply is next.</summary>
     public bool CanRepeat => this is { Writes: false, IsAlone: false, IsQueued: false, KeyFirst: > 0 };

@@ -20,8 +20,8 @@ internal sealed class Connections(TimeProvider time)
     /// <summary>The keys that clients may have cached.</summary>
     public Tracker Tracker { get; init; } = new(static () => null);
 
-    /// <summary>The lists of jobs that can be used again. All connections share them, so that idle ones keep none.</summary>
-    public ConcurrentQueue<PipelinedJobs> SpareJobs { get; } = new();
+    /// <summary>The lists of operations that can be used again. All connections share them, so that idle ones keep none.</summary>
+    public ConcurrentQueue<PipelinedOperations> SpareOperations { get; } = new();
 
     /// <summary>The number of open connections.</summary>
     public int Count => _open.Count;

@@ -254,6 +254,6 @@ internal sealed class InfoCommand(
         ];
     }
 
-    // The lookups of the jobs that this node has run as a leader, the expired keys that it has purged, and the cluster's evictions.
+    // The lookups of the operations that this node has run as a leader, the expired keys that it has purged, and the cluster's evictions.
     private readonly record struct NodeCounts(long Hits, long Misses, long Expired, long Evicted);
 }

@@ -52,12 +52,12 @@ internal sealed class OwnerCommands(ToystoreNode? node)
             };
     }
 
-    /// <summary>Returns the job of a request.</summary>
+    /// <summary>Returns the operation of a request.</summary>
     /// <exception cref="CommandException">The request cannot be translated.</exception>
-    public static Job JobOf(RespSession session, StoreCommand store, RespRequest request, Func<Words, Words>? translate)
+    public static Operation OperationOf(RespSession session, StoreCommand store, RespRequest request, Func<Words, Words>? translate)
     {
         var words = (translate?.Invoke(request) ?? request).Kept();
-        return new Job([words])
+        return new Operation([words])
         {
             IsStrict = session.ReadsWatched(store, words),
             RefusesStale = session.R is not null,
@@ -82,7 +82,7 @@ internal sealed class OwnerCommands(ToystoreNode? node)
     {
         try
         {
-            return session.Keys.RunAsync(JobOf(session, store, request, translate));
+            return session.Keys.RunAsync(OperationOf(session, store, request, translate));
         }
         catch (CommandException problem)
         {
@@ -100,7 +100,7 @@ internal sealed class OwnerCommands(ToystoreNode? node)
         tracked?.NoteRunning(false);
         try
         {
-            var reply = Find(Job.CommandOf(request).IsWrite, out var problem) is { } commands
+            var reply = Find(Operation.CommandOf(request).IsWrite, out var problem) is { } commands
                 ? await commands.WaitAsync(
                     kept,
                     Task.WhenAny(session.Ended, UnblockedAsync()),

@@ -37,8 +37,8 @@ internal readonly record struct PendingReply(ValueTask<Reply> Reply)
     /// <summary><c>GET</c>s that follow each other; null for other entries.</summary>
     public PipelinedGets? Gets { get; init; }
 
-    /// <summary>Jobs that follow each other; null for other entries.</summary>
-    public PipelinedJobs? Jobs { get; init; }
+    /// <summary>Operations that follow each other; null for other entries.</summary>
+    public PipelinedOperations? Operations { get; init; }
 
     /// <summary>
     /// The source to complete when all earlier entries have ended, for a marker that reports this. Null for other entries.

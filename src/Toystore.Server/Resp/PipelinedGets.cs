@@ -107,7 +107,7 @@ internal sealed class PipelinedGets(ToystoreNode node, RequestObserver observer,
     private void Finish(ReadOnlySpan<(RespRequest Request, Key Key)> answered, RequestRecorder recorder, long nextSince)
     {
         var took = time.GetElapsedTime(nextSince);
-        observer.Record(Operation.Get, answered.Length, nextSince, error: null);
+        observer.Record(RequestKind.Get, answered.Length, nextSince, error: null);
         get.Calls.Add(took, answered.Length);
         var selection = recorder.Select(answered.Length, nextSince);
         var isSlow = SlowLog.IsSlow(took);

@@ -68,7 +68,7 @@ internal sealed class ReplicationCommands(ToystoreNode? node, IClusterView clust
         return Reply.Of(node?.Durability == WriteDurability.Fsync ? [Reply.One, await ReplicasAsync(session)] : [Reply.Zero, Reply.Zero]);
     }
 
-    // Jobs have the cluster's W, even if the connection has asked for more. As in Redis, a replica that is away does not count.
+    // Operations have the cluster's W, even if the connection has asked for more. As in Redis, a replica that is away does not count.
     private async Task<Reply> ReplicasAsync(RespSession session)
     {
         if (node?.Quorums is not { } quorums)

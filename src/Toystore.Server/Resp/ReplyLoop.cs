@@ -51,7 +51,12 @@ internal sealed class ReplyLoop(
                     else if (!pending.IsWake)
                     {
                         queue.NoteNext();
-                        isOpen = await (pending.Jobs is { } jobs ? AnswerJobsAsync(jobs, isOpen) : AnswerAsync(pending, isOpen)) && isOpen;
+                        isOpen =
+                            await (
+                                pending.Operations is { } operations
+                                    ? AnswerOperationsAsync(operations, isOpen)
+                                    : AnswerAsync(pending, isOpen)
+                            ) && isOpen;
                         answered++;
                     }
                 }
@@ -99,21 +104,21 @@ internal sealed class ReplyLoop(
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<bool> AnswerJobsAsync(PipelinedJobs jobs, bool isOpen)
+    private async ValueTask<bool> AnswerOperationsAsync(PipelinedOperations operations, bool isOpen)
     {
-        for (var number = 0; jobs.HasOrClose(number); number++)
+        for (var number = 0; operations.HasOrClose(number); number++)
         {
-            if (!jobs.HasEnded(number))
+            if (!operations.HasEnded(number))
             {
                 isOpen = isOpen && (!output.HasUnsent || await output.FlushAsync());
             }
 
-            while (!jobs.HasEnded(number))
+            while (!operations.HasEnded(number))
             {
-                await jobs.WaitAsync();
+                await operations.WaitAsync();
             }
 
-            isOpen = await AnswerAsync(jobs.TakeAnswered(number), isOpen) && isOpen;
+            isOpen = await AnswerAsync(operations.TakeAnswered(number), isOpen) && isOpen;
             queue.NoteAnswered(1);
         }
 
@@ -154,7 +159,7 @@ internal sealed class ReplyLoop(
         if (reply is Reply.Later && (isOpen || ((pending.Command!.Writes || pending.Command.FollowsWrites) && !output.IsCut)))
         {
             reply = await runner.ReplyOfAsync(runner.RunLate(pending.Command!, pending.Request!));
-            var late = pending.Command is { IsJob: true } ? queue.MemoryOf(reply) : 0;
+            var late = pending.Command is { IsOperation: true } ? queue.MemoryOf(reply) : 0;
             session.Backlog.Add(late);
             counted += late;
         }
@@ -190,7 +195,7 @@ internal sealed class ReplyLoop(
 
         isOpen = isOpen && await output.FlushIfFullAsync();
 
-        // A job has its own copy of the words, unless they were translated.
+        // An operation has its own copy of the words, unless they were translated.
         if (pending.Command is { IsQueued: true, Store: not null, Translate: null, IsAlone: false })
         {
             pending.Request?.Recycle();
@@ -225,7 +230,7 @@ internal sealed class ReplyLoop(
 
                 if (isOpen && !gets.IsAnswered && gets.Count > 1)
                 {
-                    return await AnswerAsJobsAsync(gets);
+                    return await AnswerAsOperationsAsync(gets);
                 }
 
                 if (isOpen)
@@ -246,7 +251,7 @@ internal sealed class ReplyLoop(
     }
 
     // Without an answer from the leader, the requests wait for the next one together, or fall back in their order.
-    private async Task<bool> AnswerAsJobsAsync(PipelinedGets gets)
+    private async Task<bool> AnswerAsOperationsAsync(PipelinedGets gets)
     {
         var get = gets.Command.Queued!;
         var entries = new List<PendingReply>();
@@ -272,7 +277,7 @@ internal sealed class ReplyLoop(
             Request = request,
             Place = request.Place,
             Began = gets.Began,
-            IsCounted = get.IsJob,
+            IsCounted = get.IsOperation,
         };
 
     // Sends pushes until a blocking command has its reply. Returns false if the client is gone.

@@ -53,7 +53,7 @@ internal sealed class ReplyOutput(
     public static bool IsLarge(Reply reply) =>
         reply is Reply.Bulk { Bytes.Length: var length }
             ? !ValueMemory.IsSmall(length)
-            : reply is Reply.Long || (ReplyWriter.HasItems(reply) && JobCodec.SizeBound(reply) > LongBytes);
+            : reply is Reply.Long || (ReplyWriter.HasItems(reply) && OperationCodec.SizeBound(reply) > LongBytes);
 
     /// <summary>Has the reader's wait end with false as soon as sending has to wait for the client. Null withdraws the last one.</summary>
     public void ReleaseOnStall(TaskCompletionSource<bool>? resting) => Interlocked.Exchange(ref _resting, resting);

@@ -24,8 +24,8 @@ internal sealed class ReplyQueue(RespSession session, Connections connections, I
     private int _queued; // entries that have not been answered and sent
     private long _added; // the number of entries so far
     private long _next; // the number of the entry that is next, counted from 1
-    private PipelinedJobs? _lastJobs; // null unless they are the last entry; they may be answered already
-    private int _listed; // jobs and gathered GETs that have not been answered
+    private PipelinedOperations? _lastOperations; // null unless they are the last entry; they may be answered already
+    private int _listed; // operations and gathered GETs that have not been answered
     private TaskCompletionSource? _hasRoom; // wakes the reader while it waits for one of them
     private bool _hasWritten; // the reader has written replies that are not sent yet
     private bool _mayReaderWrite;
@@ -41,7 +41,7 @@ internal sealed class ReplyQueue(RespSession session, Connections connections, I
     public ValueTask AddAsync(PendingReply pending)
     {
         _hasWritten = false; // the loop that answers this entry also sends what was written before
-        _lastJobs = pending.Jobs;
+        _lastOperations = pending.Operations;
         session.Backlog.Add(MemoryOf(pending.Request));
         Interlocked.Increment(ref _queued);
         _added++;
@@ -54,21 +54,23 @@ internal sealed class ReplyQueue(RespSession session, Connections connections, I
         return queuing.IsCompleted ? queuing : new ValueTask(incoming.ReadAheadUntilAsync(queuing.AsTask()));
     }
 
-    /// <summary>Runs a job, and queues its reply with those of the jobs before it. Waits while too many jobs have no answer.</summary>
-    public ValueTask AddJobAsync(Job job, in PendingReply pending)
+    /// <summary>
+    /// Runs an operation, and queues its reply with those of the operations before it. Waits while too many operations have no answer.
+    /// </summary>
+    public ValueTask AddOperationAsync(Operation operation, in PendingReply pending)
     {
         session.Backlog.Add(MemoryOf(pending.Request));
         var isFull = Interlocked.Increment(ref _listed) >= UnderwayMax;
-        if (_lastJobs is { } last && last.TryAdd(this, pending, out var number))
+        if (_lastOperations is { } last && last.TryAdd(this, pending, out var number))
         {
-            Start(job, last, number);
+            Start(operation, last, number);
             return isFull ? WaitForRoomAsync(queuing: default) : default;
         }
 
-        var jobs = PipelinedJobs.Rent(connections.SpareJobs, this);
-        jobs.TryAdd(this, pending, out number);
-        Start(job, jobs, number);
-        var queuing = AddAsync(new PendingReply(default) { Jobs = jobs });
+        var operations = PipelinedOperations.Rent(connections.SpareOperations, this);
+        operations.TryAdd(this, pending, out number);
+        Start(operation, operations, number);
+        var queuing = AddAsync(new PendingReply(default) { Operations = operations });
         return isFull ? WaitForRoomAsync(queuing) : queuing;
     }
 
@@ -80,7 +82,7 @@ internal sealed class ReplyQueue(RespSession session, Connections connections, I
         return isFull ? WaitForRoomAsync(queuing) : queuing;
     }
 
-    /// <summary>Notes that the loop has answered so many jobs of a list, or queued <c>GET</c>s.</summary>
+    /// <summary>Notes that the loop has answered so many operations of a list, or queued <c>GET</c>s.</summary>
     public void NoteAnswered(int count)
     {
         if (Interlocked.Add(ref _listed, -count) < UnderwayMax && Volatile.Read(ref _hasRoom) is not null)
@@ -174,7 +176,7 @@ internal sealed class ReplyQueue(RespSession session, Connections connections, I
         return isEarly ? Reply.Later.Instance : reply;
     }
 
-    /// <summary>Counts the reply of a job for the client's backlog from its arrival on, since it may wait behind others.</summary>
+    /// <summary>Counts the reply of an operation for the client's backlog from its arrival on, since it may wait behind others.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<Reply> CountOnArrivalAsync(ValueTask<Reply> running)
     {
@@ -187,7 +189,7 @@ internal sealed class ReplyQueue(RespSession session, Connections connections, I
     public void CountOnArrival(Reply reply) => session.Backlog.Add(MemoryOf(reply));
 
     /// <summary>Returns the bytes for which a reply counts in the client's backlog.</summary>
-    public long MemoryOf(Reply reply) => Counted(JobCodec.SizeBound(reply, ReplyLimit.ItemBytes));
+    public long MemoryOf(Reply reply) => Counted(OperationCodec.SizeBound(reply, ReplyLimit.ItemBytes));
 
     /// <summary>Returns the bytes for which a queued request counts in the client's backlog.</summary>
     public long MemoryOf(RespRequest? request) => Counted(request?.BytesWithoutRoom ?? 0);
@@ -195,15 +197,15 @@ internal sealed class ReplyQueue(RespSession session, Connections connections, I
     // No single reply gets its client disconnected, nor does a request that has begun. A reply from this node is not even a copy.
     private long Counted(long bytes) => ValueMemory.IsSmall(bytes) ? 0 : Math.Min(bytes, session.Backlog.OneMax);
 
-    private void Start(Job job, PipelinedJobs jobs, int number)
+    private void Start(Operation operation, PipelinedOperations operations, int number)
     {
         try
         {
-            session.Keys.Run(job, jobs, number);
+            session.Keys.Run(operation, operations, number);
         }
         catch (Exception problem)
         {
-            _ = jobs.FollowAsync(number, ValueTask.FromException<Reply>(problem));
+            _ = operations.FollowAsync(number, ValueTask.FromException<Reply>(problem));
         }
     }
 

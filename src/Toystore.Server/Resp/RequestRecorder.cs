@@ -52,7 +52,7 @@ internal sealed class RequestRecorder(ClientActivity activity, RespSession sessi
     }
 
     private static RequestSummary Summarize(Command command, RespRequest request) =>
-        request.Transaction is { } job
-            ? RequestSummary.OfTransaction(job.Keys.ToArray())
+        request.Transaction is { } operation
+            ? RequestSummary.OfTransaction(operation.Keys.ToArray())
             : RequestSummary.Of(command.NameOf(request), command.Store, request, command.KeysOf(request));
 }

@@ -13,7 +13,7 @@ namespace Toystore.Server.Resp;
 internal sealed class RequestStarter(
     RespSession session,
     Connections connections,
-    ValueMemory jobRoom,
+    ValueMemory operationRoom,
     CommandChoice choice,
     RequestOrder order,
     RequestRunner runner,
@@ -95,11 +95,11 @@ internal sealed class RequestStarter(
         return session.IsEnding ? EndConnection(start) : start;
     }
 
-    // A job is in memory about six times on its way to the disks, so large ones take turns. No later request is read meanwhile, which keeps
-    // their order.
+    // An operation is in memory about six times on its way to the disks, so large ones take turns. No later request is read meanwhile,
+    // which keeps their order.
     private async ValueTask<Start> WaitForMemoryAsync(Start start, long bytes)
     {
-        var taking = jobRoom.TakeAsync(bytes);
+        var taking = operationRoom.TakeAsync(bytes);
         var hasWaited = !taking.IsCompleted;
         if (await taking is { IsThere: true } turn)
         {
@@ -161,37 +161,37 @@ internal sealed class RequestStarter(
             await queue.AddMarkerAsync(reached);
         }
 
-        await (JoinsEarlierJobs(start) ? QueueJobAsync(start) : RunAsync(start));
+        await (JoinsEarlierOperations(start) ? QueueOperationAsync(start) : RunAsync(start));
     }
 
-    // True for a job that needs nothing done around it, and no push before its reply.
-    private bool JoinsEarlierJobs(in Start start) =>
+    // True for an operation that needs nothing done around it, and no push before its reply.
+    private bool JoinsEarlierOperations(in Start start) =>
         start is { IsAlone: false, Command: { IsQueued: true, Store: not null }, Request: { HasRoom: false, Tracked: null } }
         && session.Subscriptions is null;
 
-    private ValueTask QueueJobAsync(in Start start)
+    private ValueTask QueueOperationAsync(in Start start)
     {
-        // The request becomes a job, and ReplyQueue.AddJobAsync gives it a place among the connection's replies.
-        // Next: SessionKeys.Run, which AddJobAsync calls.
+        // The request becomes an operation, and ReplyQueue.AddOperationAsync gives it a place among the connection's replies.
+        // Next: SessionKeys.Run, which AddOperationAsync calls.
         var command = start.Command!;
-        Job? job;
+        Operation? operation;
         try
         {
-            job = OwnerCommands.JobOf(session, command.Store!, start.Request, command.Translate);
+            operation = OwnerCommands.OperationOf(session, command.Store!, start.Request, command.Translate);
         }
         catch (CommandException wrong)
         {
             return RunAsync(start with { Problem = wrong.Reply });
         }
 
-        if (job is null)
+        if (operation is null)
         {
             return RunAsync(start);
         }
 
         incoming.CountUnfinished();
-        return queue.AddJobAsync(
-            job,
+        return queue.AddOperationAsync(
+            operation,
             new PendingReply(default)
             {
                 Command = command,
@@ -278,7 +278,7 @@ internal sealed class RequestStarter(
     // string counts with the length of that string.
     private long BytesToWrite(Command? command, RespRequest request) =>
         command?.Store?.PadsTo?.Invoke(request) is { } padded && !ValueMemory.IsSmall(padded) && IsNewlyPadded(request) ? padded
-        : command is not { Writes: true, Store: null or { WaitsFor: null }, IsJob: true } ? 0
+        : command is not { Writes: true, Store: null or { WaitsFor: null }, IsOperation: true } ? 0
         : command.IsQueued ? request.Length
         : session.Transaction is { SuitsQueue: false } transaction ? transaction.Memory
         : 0;
@@ -315,8 +315,8 @@ internal sealed class RequestStarter(
         var place = request.Place; // ReleaseAfterAsync may dispose of the request
         var pending =
             request.HasRoom && command is not { Writes: false }
-                ? new PendingReply(ReleaseAfterAsync(command, request, start.Began, CountIfJobAsync(command, running)))
-                : new PendingReply(CountIfJobAsync(command, running))
+                ? new PendingReply(ReleaseAfterAsync(command, request, start.Began, CountIfOperationAsync(command, running)))
+                : new PendingReply(CountIfOperationAsync(command, running))
                 {
                     Command = command,
                     Request = request,
@@ -328,13 +328,13 @@ internal sealed class RequestStarter(
                 Tracked = tracked,
                 Place = place,
                 IsSilent = start.IsSilent,
-                IsCounted = command is { IsJob: true },
+                IsCounted = command is { IsOperation: true },
             }
         );
     }
 
-    private ValueTask<Reply> CountIfJobAsync(Command? command, ValueTask<Reply> running) =>
-        command is { IsJob: true } ? queue.CountOnArrivalAsync(running) : running;
+    private ValueTask<Reply> CountIfOperationAsync(Command? command, ValueTask<Reply> running) =>
+        command is { IsOperation: true } ? queue.CountOnArrivalAsync(running) : running;
 
     // A write with large arguments releases their memory when it has ended, even if earlier replies still wait for the client.
     private async ValueTask<Reply> ReleaseAfterAsync(Command? command, RespRequest request, long began, ValueTask<Reply> writing)

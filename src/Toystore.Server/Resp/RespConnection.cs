@@ -62,7 +62,7 @@ internal sealed class RespConnection : IDisposable
         _order = new RequestOrder(session, _incoming, _queue, output);
         _gets = new GetGatherer(session, commands, connections, node, _order, _queue, _replies, output, time);
         var choice = new CommandChoice(session, commands, connections.Monitors);
-        _starter = new RequestStarter(session, connections, rooms.Jobs, choice, _order, runner, _incoming, _queue, output, time);
+        _starter = new RequestStarter(session, connections, rooms.Operations, choice, _order, runner, _incoming, _queue, output, time);
         _pause = new PipelinePause(node, _order, _queue);
         _cacheWrites = new CacheWrites(session, commands, _gets, _incoming, _queue);
     }

@@ -56,8 +56,8 @@ internal sealed class RespRequest : Words, IDisposable
     /// <summary>The place of the request among those of its connection.</summary>
     public PipelinePlace Place { get; set; }
 
-    /// <summary>The job that an <c>EXEC</c> has run; null for other requests.</summary>
-    public Job? Transaction { get; set; }
+    /// <summary>The operation that an <c>EXEC</c> has run; null for other requests.</summary>
+    public Operation? Transaction { get; set; }
 
     /// <summary>The total length of the words, in bytes.</summary>
     public int Length => _length;

@@ -121,8 +121,9 @@ internal sealed class ToyCommands(IToystore store, Func<CommandTable> commands)
             return refusal;
         }
 
-        var isJob = command.Store is { } row && (row.NeedsLeader?.Invoke(inner) == true || session.Keys.Paths.MisusesLocalKey(row, inner));
-        if (isJob)
+        var isOperation =
+            command.Store is { } row && (row.NeedsLeader?.Invoke(inner) == true || session.Keys.Paths.MisusesLocalKey(row, inner));
+        if (isOperation)
         {
             command = command.Queued ?? command;
         }

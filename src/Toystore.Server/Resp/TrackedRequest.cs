@@ -25,7 +25,7 @@ internal sealed class TrackedRequest(Tracker tracker, RespSession session)
     /// <summary>The connection's tracking when the request was taken; null if it was off.</summary>
     public Tracking? Tracking { get; } = session.Tracking;
 
-    /// <summary>The footprint for the request's job; null if the declared keys say enough.</summary>
+    /// <summary>The footprint for the request's operation; null if the declared keys say enough.</summary>
     public Footprint? Footprint { get; private set; }
 
     /// <summary>The moment at which the request last began to run (<see cref="RecentChanges.Now"/>).</summary>

@@ -19,7 +19,7 @@ internal sealed partial class Tracker
             return;
         }
 
-        // A local key is written without a job, so NOLOOP can have no proof for it.
+        // A local key is written without an operation, so NOLOOP can have no proof for it.
         List<Key> own;
         lock (_lock)
         {

@@ -77,10 +77,10 @@ internal sealed class Transaction(int database)
     }
 
     /// <summary>
-    /// Returns, for each request, whether it is a part of the job for the leader. The others run at this node once the job is stored. So
-    /// does a listing that nothing of the job follows: it shows the same there, and holds up no leader.
+    /// Returns, for each request, whether it is a part of the operation for the leader. The others run at this node once the operation is
+    /// stored. So does a listing that nothing of the operation follows: it shows the same there, and holds up no leader.
     /// </summary>
-    public bool[] PartsOfJob()
+    public bool[] PartsOfOperation()
     {
         var parts = new bool[_requests.Count];
         var mayJoin = _requests.Exists(static each => each.Command.Store is not null);
@@ -102,9 +102,9 @@ internal sealed class Transaction(int database)
     {
         var kept = request.Kept();
         _bytes += kept.All.Sum(static word => (long)word.Length + BytesOfWord);
-        if (_bytes > JobCodec.BytesMax)
+        if (_bytes > OperationCodec.BytesMax)
         {
-            return Refuse(new Reply.Error($"ERR A transaction has at most {JobCodec.BytesMax >> 20} MiB: split it."));
+            return Refuse(new Reply.Error($"ERR A transaction has at most {OperationCodec.BytesMax >> 20} MiB: split it."));
         }
 
         if (!IsSpoiled)

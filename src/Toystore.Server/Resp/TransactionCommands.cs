@@ -6,7 +6,7 @@ using Toystore.Server.Access;
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// <c>MULTI</c> and related commands. <c>EXEC</c> sends the commands about keys to their leader as one job, with the versions that
+/// <c>MULTI</c> and related commands. <c>EXEC</c> sends the commands about keys to their leader as one operation, with the versions that
 /// <c>WATCH</c> has read. The endpoint's own commands, such as <c>PUBLISH</c>, run when that has been stored.
 /// </summary>
 internal static class TransactionCommands
@@ -143,8 +143,8 @@ internal static class TransactionCommands
             return transaction is null ? Without("EXEC") : Aborted;
         }
 
-        var isInJob = transaction.PartsOfJob();
-        if (isInJob.Contains(true) && FirstOnKeysOutside(requests, isInJob) is { } other)
+        var isInOperation = transaction.PartsOfOperation();
+        if (isInOperation.Contains(true) && FirstOnKeysOutside(requests, isInOperation) is { } other)
         {
             return new Reply.Error(
                 $"EXECABORT {other.Name.ToUpperInvariant()} cannot run atomically with commands on keys; nothing was run."
@@ -172,7 +172,7 @@ internal static class TransactionCommands
         for (var index = 0; index < requests.Count; index++)
         {
             if (
-                isInJob[index]
+                isInOperation[index]
                 && requests[index].Command.InTransaction is { IsAudited: true } audited
                 && !await caller.KeepAsync(caller.Entry(audited.Name, "ordered"))
             )
@@ -182,7 +182,7 @@ internal static class TransactionCommands
         }
 
         var replies = new Reply?[requests.Count];
-        var job = new Job(Translated(requests, isInJob, replies))
+        var operation = new Operation(Translated(requests, isInOperation, replies))
         {
             IsTransaction = true,
             Footprint = request.Tracked?.Footprint,
@@ -191,8 +191,8 @@ internal static class TransactionCommands
                 : null,
             Watched = [.. watched.Select(static each => (each.Item1, each.Item2!.Value))],
         };
-        request.Transaction = job;
-        var ran = job is { Commands: [], Watched: [] } ? Reply.Array.Empty : await session.Keys.RunAsync(job);
+        request.Transaction = operation;
+        var ran = operation is { Commands: [], Watched: [] } ? Reply.Array.Empty : await session.Keys.RunAsync(operation);
         if (ran is not Reply.Array(var stored))
         {
             return ran;
@@ -203,20 +203,20 @@ internal static class TransactionCommands
         for (int index = 0, next = 0; index < replies.Length; index++)
         {
             var reply = replies[index]
-                ?? (isInJob[index] ? stored[next++] : limit.Count(await RunHereAsync(session, requests[index], limit)));
+                ?? (isInOperation[index] ? stored[next++] : limit.Count(await RunHereAsync(session, requests[index], limit)));
             replies[index] = PipelinePlace.WithoutRetry(reply, session);
         }
 
         return new Reply.Array(replies!);
     }
 
-    // Returns the first command outside the job that writes or names keys; null if there is none.
-    private static Command? FirstOnKeysOutside(IReadOnlyList<(Command Command, WordList Request)> requests, bool[] isInJob)
+    // Returns the first command outside the operation that writes or names keys; null if there is none.
+    private static Command? FirstOnKeysOutside(IReadOnlyList<(Command Command, WordList Request)> requests, bool[] isInOperation)
     {
         for (var index = 0; index < requests.Count; index++)
         {
             var (command, request) = requests[index];
-            if (!isInJob[index] && (command.Writes || command.KeysOf(request).MoveNext()))
+            if (!isInOperation[index] && (command.Writes || command.KeysOf(request).MoveNext()))
             {
                 return command;
             }
@@ -226,7 +226,11 @@ internal static class TransactionCommands
     }
 
     // Returns the requests for the owner. One that cannot be translated gets its error as its reply.
-    private static List<WordList> Translated(IReadOnlyList<(Command Command, WordList Request)> requests, bool[] isInJob, Reply?[] replies)
+    private static List<WordList> Translated(
+        IReadOnlyList<(Command Command, WordList Request)> requests,
+        bool[] isInOperation,
+        Reply?[] replies
+    )
     {
         var translated = new List<WordList>();
         for (var index = 0; index < requests.Count; index++)
@@ -234,7 +238,7 @@ internal static class TransactionCommands
             try
             {
                 var (command, request) = requests[index];
-                if (isInJob[index])
+                if (isInOperation[index])
                 {
                     translated.Add((command.Translate?.Invoke(request) ?? request).Kept());
                 }

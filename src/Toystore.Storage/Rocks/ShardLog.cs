@@ -182,7 +182,9 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
         }
     }
 
-    /// <summary>Deletes <see cref="Full"/> for good: if a power cut brought it back, its changes would be replayed over later ones.</summary>
+    /// <summary>
+    /// Deletes <see cref="Full"/> for good: if a power cut brought it back, its changes would be replayed over later ones.
+    /// </summary>
     /// <exception cref="IOException">The disk refused.</exception>
     public void DeleteFull()
     {

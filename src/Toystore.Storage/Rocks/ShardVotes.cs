@@ -17,7 +17,9 @@ internal sealed class ShardVotes(ShardDatabase database, RecordSaver saver, Shar
     /// <summary>True if no vote is unsaved.</summary>
     public bool IsEmpty => _votes.IsEmpty && _older.IsEmpty;
 
-    /// <summary>The size of the unsaved votes from before the log's current file, in bytes. Needs no lock, since it is only a hint.</summary>
+    /// <summary>
+    /// The size of the unsaved votes from before the log's current file, in bytes. Needs no lock, since it is only a hint.
+    /// </summary>
     public long OlderBytes => _older.Bytes;
 
     /// <summary>True if a key has an unsaved vote.</summary>

@@ -10,7 +10,7 @@ internal static class CollectionMutations
     private const string Head = "src/Toystore.Node/Collections/CollectionHead.cs";
     private const string Tidier = "src/Toystore.Node/Collections/CollectionTidier.cs";
     private const string Execution = "src/Toystore.Node/Running/Execution.cs";
-    private const string Job = "src/Toystore.Node/Running/Job.cs";
+    private const string Operation = "src/Toystore.Node/Running/Operation.cs";
     private const string Container = "src/Toystore.Core/Versions/Container.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
@@ -49,7 +49,7 @@ internal static class CollectionMutations
                 "pop-under-sloppy-quorum",
                 "A pop is done on any side of a partition, as an add is.",
                 new Edit(
-                    Job,
+                    Operation,
                     "sum.IsAtomic |= command.IsAtomic(request)",
                     "sum.IsAtomic |= command.IsAtomic(request) && !(IsPlanted && command.Name.EndsWith(\"pop\"))"
                 )

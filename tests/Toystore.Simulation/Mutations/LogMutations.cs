@@ -101,8 +101,8 @@ internal static class LogMutations
             "A batch that may have run is merged, or refused as not done.",
             new Edit(
                 "src/Toystore.Node/Clients/Sender.cs",
-                "return hasOpenTry ? RepliesOfOpen(jobs) : null;",
-                "return hasOpenTry && !IsPlanted ? RepliesOfOpen(jobs) : null;"
+                "return hasOpenTry ? RepliesOfOpen(operations) : null;",
+                "return hasOpenTry && !IsPlanted ? RepliesOfOpen(operations) : null;"
             )
         )
         {

@@ -23,7 +23,9 @@ internal sealed class Budget(long steps, long bytes)
     private long _steps = steps;
     private long _bytes = bytes;
 
-    /// <summary>True if a run that uses up its work is to be repeated with more, and so ends with <see cref="LongJobException"/>.</summary>
+    /// <summary>
+    /// True if a run that uses up its work is to be repeated with more, and so ends with <see cref="LongOperationException"/>.
+    /// </summary>
     public bool IsBrief { get; init; }
 
     /// <summary>The work that is left.</summary>
@@ -73,7 +75,7 @@ internal sealed class Budget(long steps, long bytes)
         }
 
         throw IsBrief
-            ? new LongJobException()
+            ? new LongOperationException()
             : new CommandException($"ERR The script has run for more than {_stepsMax} steps. It was stopped, and has written nothing.");
     }
 }

@@ -236,7 +236,10 @@ public sealed class RedisRightsTests
         var script = Words.Of("eval", "redis.call('get', '{t}mine1') return redis.call('incr', '{t}secret')", 1, "{t}mine").Kept();
         var begun = new TaskCompletionSource<Task<Reply>[]>(TaskCreationOptions.RunContinuationsAsynchronously);
         loop.Run(() =>
-            begun.SetResult([commands.RunAsync(new Job([script]) { User = "u" }).AsTask(), commands.RunAsync(new Job([script])).AsTask()])
+            begun.SetResult([
+                commands.RunAsync(new Operation([script]) { User = "u" }).AsTask(),
+                commands.RunAsync(new Operation([script])).AsTask(),
+            ])
         );
         var replies = await Task.WhenAll(await begun.Task);
         Assert.Contains("No permissions to access a key", Assert.IsType<Reply.Error>(replies[0]).Text, StringComparison.Ordinal);

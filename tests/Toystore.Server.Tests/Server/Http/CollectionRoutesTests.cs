@@ -164,7 +164,7 @@ public sealed class CollectionRoutesTests : IDisposable
     {
         var time = new ManualTime();
         var rooms = new ValueMemoryPools(1_000_000, time);
-        using var others = await rooms.Jobs.TakeAsync(long.MaxValue, cancellationToken: Token);
+        using var others = await rooms.Operations.TakeAsync(long.MaxValue, cancellationToken: Token);
         await using var door = await Door.OpenAsync(new HttpDoorOptions { Rooms = rooms }, time: time);
         var writing = door.Put("/v1/collections/k", $$"""{"type":"list","elements":[{"value":"{{new string('v', 90_000)}}"}]}""");
         EndWait(time, getsTurn ? others : null);

@@ -7,7 +7,7 @@ using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Server.Resp;
 
-/// <summary>The memory that clients hold, at a node that gives all of them 1 MiB, and lets one large job run at a time.</summary>
+/// <summary>The memory that clients hold, at a node that gives all of them 1 MiB, and lets one large operation run at a time.</summary>
 public sealed class BacklogTests : IAsyncLifetime
 {
     private const int Unread = 1000; // bytes that the network of a slow client takes
@@ -16,7 +16,7 @@ public sealed class BacklogTests : IAsyncLifetime
 
     private readonly Backlogs _backlogs = new(1 << 20, NullLogger.Instance);
     private readonly ManualTime _turns = new();
-    private ValueMemory _jobs = null!;
+    private ValueMemory _operations = null!;
     private ToystoreNode _node = null!;
     private RespServer _server = null!;
 
@@ -25,8 +25,8 @@ public sealed class BacklogTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _node = await MemoryNodes.StartAloneAsync(new MemoryStore(), "started");
-        _jobs = new ValueMemory(1, _turns);
-        _server = new RespServer(store: _node, node: _node, time: TimeProvider.System, backlogs: _backlogs, jobs: _jobs);
+        _operations = new ValueMemory(1, _turns);
+        _server = new RespServer(store: _node, node: _node, time: TimeProvider.System, backlogs: _backlogs, operations: _operations);
     }
 
     public async ValueTask DisposeAsync() => await _node.DisposeAsync();
@@ -159,7 +159,7 @@ public sealed class BacklogTests : IAsyncLifetime
     public async Task A_large_write_waits_for_its_turn_and_later_ones_of_its_connection_wait_behind_it()
     {
         await using var client = _server.Connect();
-        using (await _jobs.TakeAsync(1 << 20, cancellationToken: Cancel))
+        using (await _operations.TakeAsync(1 << 20, cancellationToken: Cancel))
         {
             await client.SendAsync(Push("a", 10) + "RPUSH a last\r\n");
             await using var other = _server.Connect();
@@ -178,14 +178,14 @@ public sealed class BacklogTests : IAsyncLifetime
     public async Task A_short_request_that_creates_a_large_string_waits_for_its_turn_once(string request)
     {
         await using var client = _server.Connect();
-        using (await _jobs.TakeAsync(1 << 20, cancellationToken: Cancel))
+        using (await _operations.TakeAsync(1 << 20, cancellationToken: Cancel))
         {
             await client.SendAsync($"{request}\r\n");
-            await RedisServer.UntilAsync("it waits", () => Task.FromResult(_turns.IsArmedFor(_jobs.WaitTimeout)));
+            await RedisServer.UntilAsync("it waits", () => Task.FromResult(_turns.IsArmedFor(_operations.WaitTimeout)));
         }
 
         await client.ReplyAsync();
-        using (await _jobs.TakeAsync(1 << 20, cancellationToken: Cancel))
+        using (await _operations.TakeAsync(1 << 20, cancellationToken: Cancel))
         {
             await client.AskAsync(request);
             Assert.Equal(":100001", await client.AskAsync("STRLEN a"));
@@ -196,14 +196,14 @@ public sealed class BacklogTests : IAsyncLifetime
     public async Task A_large_transaction_whose_turn_does_not_come_is_refused_and_discarded()
     {
         await using var client = _server.Connect();
-        using var taken = await _jobs.TakeAsync(1 << 20, cancellationToken: Cancel);
+        using var taken = await _operations.TakeAsync(1 << 20, cancellationToken: Cancel);
         await client.AskAsync("MULTI");
         await RepeatAsync(client, 10, $"RPUSH a {Item}", "+QUEUED");
 
         var refusal = client.AskAsync("EXEC");
         await RedisServer.UntilAsync("it is refused", () =>
         {
-            _turns.Advance(_jobs.WaitTimeout);
+            _turns.Advance(_operations.WaitTimeout);
             return Task.FromResult(refusal.IsCompleted);
         });
 
@@ -275,10 +275,10 @@ public sealed class BacklogTests : IAsyncLifetime
         await using var client = _server.Connect();
         await using var other = _server.Connect();
         var id = (await client.AskAsync("CLIENT ID"))[1..];
-        using (await _jobs.TakeAsync(1 << 20, cancellationToken: Cancel))
+        using (await _operations.TakeAsync(1 << 20, cancellationToken: Cancel))
         {
             await client.SendAsync(Push("a", 10));
-            await RedisServer.UntilAsync("it waits", () => Task.FromResult(_turns.IsArmedFor(_jobs.WaitTimeout)));
+            await RedisServer.UntilAsync("it waits", () => Task.FromResult(_turns.IsArmedFor(_operations.WaitTimeout)));
             Assert.Equal(":1", await other.AskAsync($"CLIENT KILL ID {id}"));
         }
 

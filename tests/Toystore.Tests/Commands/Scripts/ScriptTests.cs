@@ -96,9 +96,9 @@ public sealed class ScriptTests
     public void A_script_that_is_run_again_draws_the_same_key()
     {
         const string Source = "return redis.call('incr', 'key' .. math.random(1e9))";
-        _keys.BeginJob(7);
+        _keys.BeginOperation(7);
         _keys.Open(new OpenKey(Assert.Single(Assert.Throws<KeysNeededException>(() => Eval(Source)).Keys), default));
-        _keys.BeginJob(7);
+        _keys.BeginOperation(7);
         Assert.Equal(Reply.One, Eval(Source));
     }
 

@@ -48,7 +48,7 @@ public sealed class CommandTests
                 Assert.Equal(Reply.Of(count), await other.RunAsync(Words.Of("rpush", "{t}", item)));
             }
 
-            Assert.Equal(JobCodec.TooLarge, await other.RunAsync(Words.Of("lpop", "{t}", 7)));
+            Assert.Equal(OperationCodec.TooLarge, await other.RunAsync(Words.Of("lpop", "{t}", 7)));
             var first = other.RunAsync(Words.Of("llen", "{t}")); // the pops wait for it, and are one batch
             var pops = await Task.WhenAll(Enumerable.Range(0, 7).Select(_ => other.RunAsync(Words.Of("lpop", "{t}")).AsTask()).ToList());
             Assert.Equal(Reply.Of(7), await first);

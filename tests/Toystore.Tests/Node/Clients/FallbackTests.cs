@@ -161,7 +161,7 @@ public sealed class FallbackTests
             {
                 cluster.Part(1, 4);
                 string[] requests = [$"sadd {key} 2", $"sadd {other} 2", "mset x 1 y 2"];
-                var transaction = new Job([.. requests.Select(Asking.WordsOf)]) { IsTransaction = true };
+                var transaction = new Operation([.. requests.Select(Asking.WordsOf)]) { IsTransaction = true };
 
                 Assert.Equal("[1 1 OK]", Asking.Text(await cluster.SessionAt(1).RunAsync(transaction)));
             }
@@ -190,7 +190,7 @@ public sealed class FallbackTests
         {
             await cluster.PutAsync(0, "a", "secret");
             string[] requests = ["eval_ro return(redis.call('get',KEYS[1])) 1 a", "keys *", "get b"];
-            var transaction = new Job([.. requests.Select(Asking.WordsOf)]) { IsTransaction = true, User = user };
+            var transaction = new Operation([.. requests.Select(Asking.WordsOf)]) { IsTransaction = true, User = user };
 
             await cluster.SessionAt(0).RunAsync(transaction);
             Assert.Equal(replies, Asking.Text(await transaction.RunAsPipeline!()));

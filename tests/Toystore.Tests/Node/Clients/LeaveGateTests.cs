@@ -18,13 +18,13 @@ public sealed class LeaveGateTests
     public LeaveGateTests() => _gate = new LeaveGate(() => new ClusterSnapshot(Self, _now, new Ring(_now)));
 
     [Fact]
-    public void A_node_may_go_once_its_jobs_have_ended_and_no_others_begin_meanwhile()
+    public void A_node_may_go_once_its_operations_have_ended_and_no_others_begin_meanwhile()
     {
         Assert.False(_gate.CloseIf(isEmptied: false));
-        Assert.Null(_gate.BeginJob());
+        Assert.Null(_gate.BeginOperation());
         Assert.False(_gate.CloseIf(isEmptied: true));
-        Assert.Contains("is leaving the cluster; nothing was done", _gate.BeginJob()?.Text, StringComparison.Ordinal);
-        _gate.EndJob();
+        Assert.Contains("is leaving the cluster; nothing was done", _gate.BeginOperation()?.Text, StringComparison.Ordinal);
+        _gate.EndOperation();
         Assert.True(_gate.CloseIf(isEmptied: true));
     }
 
@@ -33,7 +33,7 @@ public sealed class LeaveGateTests
     {
         Assert.True(_gate.CloseIf(isEmptied: true));
         _now = Staying;
-        Assert.Null(_gate.BeginJob());
+        Assert.Null(_gate.BeginOperation());
     }
 
     private static Topology WithoutSlots()

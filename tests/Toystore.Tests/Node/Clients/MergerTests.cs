@@ -38,7 +38,7 @@ public sealed class MergerTests
             async (cluster, key) =>
             {
                 await cluster.CallAsync(3, $"set {key} {new string('x', Mebibyte)}");
-                var reads = Enumerable.Repeat($"get {key}", (JobCodec.BytesMax / Mebibyte) + 1);
+                var reads = Enumerable.Repeat($"get {key}", (OperationCodec.BytesMax / Mebibyte) + 1);
 
                 Assert.Equal("ERR", await cluster.ExecAsync(4, [$"set {key} {new string('y', Mebibyte)}", .. reads]));
                 Assert.Equal("x", await cluster.CallAsync(3, $"getrange {key} 0 0"));

@@ -117,7 +117,7 @@ public sealed class PipelineOrderTests
         {
             var commands = cluster.Nodes[4].Engine.Commands;
             var client = new ClientState();
-            var increment = new Job([Asking.WordsOf("incr n")]) { Client = client };
+            var increment = new Operation([Asking.WordsOf("incr n")]) { Client = client };
             for (var failures = 0; failures < 5; failures++)
             {
                 await Assert.ThrowsAsync<InsufficientMemoryException>(async () =>
@@ -134,7 +134,7 @@ public sealed class PipelineOrderTests
         var client = new ClientState();
         return string.Join(' ', (await Task.WhenAll(requests.Select(RunAsync))).Select(Asking.Text));
 
-        Task<Reply> RunAsync(string request) => commands.RunAsync(new Job([Asking.WordsOf(request)]) { Client = client }).AsTask();
+        Task<Reply> RunAsync(string request) => commands.RunAsync(new Operation([Asking.WordsOf(request)]) { Client = client }).AsTask();
     }
 
     private sealed class UnreadableList : IReadOnlyList<(Key, Reply)>

@@ -52,13 +52,13 @@ public sealed class WaitingTests
         LogWorld.Run(async cluster =>
         {
             var keys = Enumerable.Range(0, 4500).Select(static number => $"reply:{number}").ToList();
-            var popping = cluster.SessionAt(1).CallAsync($"blpop {string.Join(' ', keys)} 0");
+            var popping = Block(cluster, 1, $"blpop {string.Join(' ', keys)} 0");
             await cluster.PassAsync(5000);
             var polls = CountBatches(cluster.Link(1, 0));
             await cluster.PassAsync(1000); // each poll is held for so long
             Assert.InRange(polls.Count, 1, 2048);
             await cluster.AskAsync(2, "rpush reply:4499 x");
-            Assert.Equal("[reply:4499 x]", await popping);
+            Assert.Equal("[reply:4499 x]", Asking.Text(await popping));
         });
 
     [Theory]

@@ -160,7 +160,7 @@ public sealed class WaysTests
         LogWorld.Run(async cluster =>
         {
             var item = new string('x', 1 << 20);
-            var request = Words.Of((string[])["rpush", "q", .. Enumerable.Repeat(item, (JobCodec.BytesMax >> 20) + 1)]).Kept();
+            var request = Words.Of((string[])["rpush", "q", .. Enumerable.Repeat(item, (OperationCodec.BytesMax >> 20) + 1)]).Kept();
             var (reply, took) = await cluster.TimeAsync(() => cluster.Nodes[1].Engine.Commands.RunAsync(request).AsTask());
             Assert.Contains("at most 100 MiB", Assert.IsType<Reply.Error>(reply).Text);
             Assert.Equal(0, took);

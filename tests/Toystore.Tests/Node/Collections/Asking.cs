@@ -16,7 +16,7 @@ internal static class Asking
 
     /// <summary>Runs a transaction through a node.</summary>
     public static async Task<string> ExecAsync(this TestCluster cluster, int node, params string[] requests) =>
-        Text(await cluster.Nodes[node].Engine.Commands.RunAsync(new Job([.. requests.Select(WordsOf)]) { IsTransaction = true }));
+        Text(await cluster.Nodes[node].Engine.Commands.RunAsync(new Operation([.. requests.Select(WordsOf)]) { IsTransaction = true }));
 
     /// <summary>Returns the number of records on a node's disk, with tombstones .</summary>
     public static async Task<int> RecordsAsync(this TestCluster cluster, int node) =>

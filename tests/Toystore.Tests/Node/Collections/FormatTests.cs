@@ -7,12 +7,12 @@ using Toystore.Node.Running;
 
 namespace Toystore.Tests.Node.Collections;
 
-/// <summary>The keys of elements, the positions of lists, and jobs between nodes.</summary>
+/// <summary>The keys of elements, the positions of lists, and operations between nodes.</summary>
 public sealed class FormatTests
 {
     private static readonly Gen<byte[]> Bytes = Gen.Int[-2, 2].Select(near => (byte)near).Array[1, 12];
 
-    private static readonly Job Sample = new([Asking.WordsOf("hset k f v"), Asking.WordsOf("get k")])
+    private static readonly Operation Sample = new([Asking.WordsOf("hset k f v"), Asking.WordsOf("get k")])
     {
         IsTransaction = true,
         Watched = [("k", -5)],
@@ -107,24 +107,24 @@ public sealed class FormatTests
     }
 
     [Fact]
-    public void Jobs_are_decoded_as_they_were_encoded()
+    public void Operations_are_decoded_as_they_were_encoded()
     {
-        var bytes = JobCodec.Encode([Sample]);
-        var batch = JobCodec.DecodeJobs(bytes)!;
+        var bytes = OperationCodec.Encode([Sample]);
+        var batch = OperationCodec.DecodeOperations(bytes)!;
         Assert.Equal((true, ("k", -5)), (batch[0].IsTransaction, (batch[0].Watched[0].Key.ToString(), batch[0].Watched[0].Version)));
-        Assert.Equal(bytes.ToArray(), JobCodec.Encode(batch).ToArray());
+        Assert.Equal(bytes.ToArray(), OperationCodec.Encode(batch).ToArray());
     }
 
     [Fact]
-    public void Damaged_jobs_are_refused_or_are_jobs_that_can_run()
+    public void Damaged_operations_are_refused_or_are_operations_that_can_run()
     {
-        var whole = JobCodec.Encode([Sample]).ToArray();
-        Assert.All(Enumerable.Range(0, whole.Length), length => Assert.Null(JobCodec.DecodeJobs(whole.AsMemory(0, length))));
+        var whole = OperationCodec.Encode([Sample]).ToArray();
+        Assert.All(Enumerable.Range(0, whole.Length), length => Assert.Null(OperationCodec.DecodeOperations(whole.AsMemory(0, length))));
         Gen.Select(Gen.Int[0, whole.Length - 1], Gen.Byte)
             .Sample(
                 (at, value) =>
-                    JobCodec.DecodeJobs((byte[])[.. whole[..at], value, .. whole[(at + 1)..]]) is not { } batch
-                    || batch.All(job => job.Commands.All(request => Job.CommandOf(request).Takes(request.Count))),
+                    OperationCodec.DecodeOperations((byte[])[.. whole[..at], value, .. whole[(at + 1)..]]) is not { } batch
+                    || batch.All(operation => operation.Commands.All(request => Operation.CommandOf(request).Takes(request.Count))),
                 iter: 5000
             );
     }

@@ -159,7 +159,7 @@ public sealed class UnchangedKeyTests
     {
         var version = long.Parse(await cluster.AskAsync(0, "toy.version {t}"), provider: null);
         Assert.IsNotType<Reply.Error>(await cluster.Nodes[1].Engine.Commands.RunAsync(Asking.WordsOf(request)));
-        var transaction = new Job([Asking.WordsOf("incr {t}n")]) { IsTransaction = true, Watched = [("{t}", version)] };
+        var transaction = new Operation([Asking.WordsOf("incr {t}n")]) { IsTransaction = true, Watched = [("{t}", version)] };
         return await cluster.Nodes[0].Engine.Commands.RunAsync(transaction) is Reply.NullArray;
     }
 }

@@ -154,5 +154,5 @@ public sealed class StaleReadTests
 
     // As a client sends it: the node's own commands are never stale.
     private static async Task<string> AskAsync(TestCluster cluster, int node, string request) =>
-        Asking.Text(await cluster.Nodes[node].Engine.Commands.RunAsync(new Job([Asking.WordsOf(request)])));
+        Asking.Text(await cluster.Nodes[node].Engine.Commands.RunAsync(new Operation([Asking.WordsOf(request)])));
 }

@@ -139,7 +139,7 @@ public sealed class AllOrNothingTests
     {
         var parsed = ParsedRequest.Of(new CommandRequest(commands) { IsTransaction = true });
         return parsed.OutcomeOf(
-            await cluster.Nodes[2].Engine.Commands.RunAsync(new Job(parsed.Transaction!) { IsTransaction = true }),
+            await cluster.Nodes[2].Engine.Commands.RunAsync(new Operation(parsed.Transaction!) { IsTransaction = true }),
             valueBytesMax: 16 << 20
         );
     }

@@ -17,7 +17,7 @@ public sealed class BatchTests
             cluster.Crash(0);
             await cluster.PassAsync(1000);
 
-            Assert.IsType<BatchAnswer.Leads>(await cluster.TryAsync(named, JobOf("incr n")));
+            Assert.IsType<BatchAnswer.Leads>(await cluster.TryAsync(named, OperationOf("incr n")));
             Assert.Equal("nil", await cluster.AskAsync(1, "get n"));
         });
 
@@ -26,10 +26,10 @@ public sealed class BatchTests
         LogWorld.Run(async cluster =>
         {
             var first = cluster.NewTry();
-            Assert.Equal(["1"], Replies(await cluster.TryAsync(first, JobOf("incr n"))));
-            Assert.Equal(["1"], Replies(await cluster.TryAsync(first with { Number = 2 }, JobOf("get n"))));
+            Assert.Equal(["1"], Replies(await cluster.TryAsync(first, OperationOf("incr n"))));
+            Assert.Equal(["1"], Replies(await cluster.TryAsync(first with { Number = 2 }, OperationOf("get n"))));
 
-            Assert.IsType<BatchAnswer.NotTaken>(await cluster.TryAsync(first, JobOf("incr n")));
+            Assert.IsType<BatchAnswer.NotTaken>(await cluster.TryAsync(first, OperationOf("incr n")));
             Assert.Equal("1", await cluster.AskAsync(1, "get n"));
         });
 
@@ -38,10 +38,10 @@ public sealed class BatchTests
         LogWorld.Run(async cluster =>
         {
             var named = cluster.NewTry();
-            Assert.Equal(["1"], Replies(await cluster.TryAsync(named, JobOf("incr n"))));
+            Assert.Equal(["1"], Replies(await cluster.TryAsync(named, OperationOf("incr n"))));
             await cluster.PassAsync(70_000);
 
-            Assert.IsType<BatchAnswer.Leads>(await cluster.TryAsync(named, JobOf("incr n")));
+            Assert.IsType<BatchAnswer.Leads>(await cluster.TryAsync(named, OperationOf("incr n")));
             Assert.Equal("1", await cluster.AskAsync(1, "get n"));
         });
 
@@ -51,12 +51,12 @@ public sealed class BatchTests
         {
             var client = new ClientState();
             var named = cluster.NewTry();
-            Job[] jobs = [JobOf("get k", client), JobOf("set k v", client)];
-            Assert.Equal(["nil", "OK"], Replies(await cluster.TryAsync(named, jobs)));
+            Operation[] operations = [OperationOf("get k", client), OperationOf("set k v", client)];
+            Assert.Equal(["nil", "OK"], Replies(await cluster.TryAsync(named, operations)));
             cluster.Crash(0);
             await cluster.PassAsync(1000);
 
-            Assert.Equal(["nil", "OK"], Replies(await cluster.TryAsync(named with { Term = cluster.NewTry().Term }, jobs)));
+            Assert.Equal(["nil", "OK"], Replies(await cluster.TryAsync(named with { Term = cluster.NewTry().Term }, operations)));
         });
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class BatchTests
                 cluster.Link(0, owner).DelayOf = static request => TimeSpan.FromMilliseconds(request is PeerRequest.ToOwner ? 300 : 0);
             }
 
-            var answer = await cluster.TryAsync(cluster.NewTry(), JobOf($"incr {far}"), JobOf($"incr {near}"));
+            var answer = await cluster.TryAsync(cluster.NewTry(), OperationOf($"incr {far}"), OperationOf($"incr {near}"));
             Assert.Equal([Reply.SendAlone.Instance, Reply.Of(1)], Assert.IsType<BatchAnswer.Ran>(answer).Replies);
         });
 
@@ -118,7 +118,7 @@ public sealed class BatchTests
         }
     }
 
-    private static Job JobOf(string request, ClientState? client = null) =>
+    private static Operation OperationOf(string request, ClientState? client = null) =>
         new([Asking.WordsOf(request)]) { Client = client ?? new ClientState() };
 
     private static IEnumerable<string> Replies(BatchAnswer answer) => Assert.IsType<BatchAnswer.Ran>(answer).Replies.Select(Asking.Text);

@@ -33,7 +33,7 @@ public sealed class ErrorCauseTests
         {
             Assert.Equal(error, Passed(error));
             Assert.Equal(error, Assert.IsType<Reply.Array>(Passed(new Reply.Array([error]))).Items[0]);
-            Assert.InRange(JobCodec.Encode([error]).Length - 1, 0, JobCodec.SizeBound(error));
+            Assert.InRange(OperationCodec.Encode([error]).Length - 1, 0, OperationCodec.SizeBound(error));
         });
     }
 
@@ -49,9 +49,9 @@ public sealed class ErrorCauseTests
     public void A_script_cannot_forge_the_reply_of_a_skipped_operation() =>
         Assert.Equal(
             [true, false],
-            JobCodec
+            OperationCodec
                 .DecodeReplies(
-                    JobCodec.Encode([Reply.SendAgain.Instance, new Reply.Error("TRYAGAIN The leader did not get to this request.")])
+                    OperationCodec.Encode([Reply.SendAgain.Instance, new Reply.Error("TRYAGAIN The leader did not get to this request.")])
                 )!
                 .Select(static reply => reply is Reply.Skipped)
         );
@@ -59,10 +59,10 @@ public sealed class ErrorCauseTests
     [Fact]
     public void A_cause_of_a_later_release_is_an_unknown_outcome_and_its_code_is_none()
     {
-        var bytes = JobCodec.Encode([Errors.Of(Refusals.Stopped)]).ToArray();
+        var bytes = OperationCodec.Encode([Errors.Of(Refusals.Stopped)]).ToArray();
         bytes[^3] = 200;
         bytes[^2] = 200;
-        var error = Assert.IsType<Reply.Error>(Assert.Single(JobCodec.DecodeReplies(bytes)!));
+        var error = Assert.IsType<Reply.Error>(Assert.Single(OperationCodec.DecodeReplies(bytes)!));
         Assert.Equal((ErrorCause.Unknown, RefusalCode.None), (error.Cause, error.Code));
     }
 
@@ -131,7 +131,7 @@ public sealed class ErrorCauseTests
             cluster.Nodes[0].Store.ReleaseReads();
         });
 
-    private static Reply Passed(Reply reply) => JobCodec.DecodeReplies(JobCodec.Encode([reply]))![0];
+    private static Reply Passed(Reply reply) => OperationCodec.DecodeReplies(OperationCodec.Encode([reply]))![0];
 
     private static string WordOf(Reply error) => ((Reply.Error)error).Text.Split(' ')[0];
 }

@@ -5,7 +5,7 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Running;
 
-/// <summary>The footprints of jobs that node 1 sends to the leader.</summary>
+/// <summary>The footprints of operations that node 1 sends to the leader.</summary>
 public sealed class FootprintTests
 {
     [Fact]
@@ -48,7 +48,9 @@ public sealed class FootprintTests
     private static async Task<Footprint> RunAsync(TestCluster cluster, Words request)
     {
         var footprint = new Footprint();
-        Assert.IsNotType<Reply.Error>(await cluster.Nodes[1].Engine.Commands.RunAsync(new Job([request.Kept()]) { Footprint = footprint }));
+        Assert.IsNotType<Reply.Error>(
+            await cluster.Nodes[1].Engine.Commands.RunAsync(new Operation([request.Kept()]) { Footprint = footprint })
+        );
         return footprint;
     }
 }

@@ -159,7 +159,7 @@ public sealed class LongWorkTests
         RunAsync(cluster, client, Asking.WordsOf(request));
 
     private static async Task<string> RunAsync(TestCluster cluster, ClientState client, WordList request) =>
-        Asking.Text(await cluster.Nodes[0].Engine.Commands.RunAsync(new Job([request]) { Client = client }));
+        Asking.Text(await cluster.Nodes[0].Engine.Commands.RunAsync(new Operation([request]) { Client = client }));
 
     private static async Task<string> EvalAsync(TestCluster cluster, string source, string key) =>
         Asking.Text(await cluster.Nodes[0].Engine.Commands.RunAsync(Words.Of("eval", source, 1, key)));

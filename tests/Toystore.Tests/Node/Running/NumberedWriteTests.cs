@@ -194,7 +194,7 @@ public sealed class NumberedWriteTests
     private static CallTry RepeatOf(CallTry first) => new(first.Lane, first.Number, isRepeat: true);
 
     private static async Task<string> AskAsync(TestCluster cluster, int node, CallTry numbered, string request) =>
-        Asking.Text(await cluster.Nodes[node].Engine.Commands.RunAsync(new Job([Asking.WordsOf(request)]) { Try = numbered }));
+        Asking.Text(await cluster.Nodes[node].Engine.Commands.RunAsync(new Operation([Asking.WordsOf(request)]) { Try = numbered }));
 
     // The writes make it worth cutting the log, past the entries so far.
     private static async Task TakeOverAsync(TestCluster cluster, int afterMilliseconds)

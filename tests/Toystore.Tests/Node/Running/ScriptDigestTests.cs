@@ -57,11 +57,11 @@ public sealed class ScriptDigestTests
             {
                 await AskAsync(cluster, "eval", Length, list);
                 await ReplaceLeaderAsync(cluster, list);
-                var job = new Job([Words.Of("eval", Push, 1, list, "a").Kept(), Words.Of("eval", Length, 1, list).Kept()])
+                var operation = new Operation([Words.Of("eval", Push, 1, list, "a").Kept(), Words.Of("eval", Length, 1, list).Kept()])
                 {
                     IsTransaction = true,
                 };
-                Assert.Equal("[1 1]", Asking.Text(await cluster.Nodes[4].Engine.Commands.RunAsync(job)));
+                Assert.Equal("[1 1]", Asking.Text(await cluster.Nodes[4].Engine.Commands.RunAsync(operation)));
             }
         );
 
@@ -70,9 +70,9 @@ public sealed class ScriptDigestTests
     {
         var scripts = new ScriptDigests();
         var leader = new NodeId(1);
-        Job[] batch = [new Job([Words.Of("eval", Push, 1, "list", "a").Kept()])];
+        Operation[] batch = [new Operation([Words.Of("eval", Push, 1, "list", "a").Kept()])];
         Assert.Null(scripts.Choose(leader, batch));
-        Assert.Null(JobCodec.DecodeJobs(JobCodec.Encode(batch, scripts.Choose(leader, batch))));
+        Assert.Null(OperationCodec.DecodeOperations(OperationCodec.Encode(batch, scripts.Choose(leader, batch))));
     }
 
     [Theory]
@@ -84,9 +84,9 @@ public sealed class ScriptDigestTests
     {
         var scripts = new ScriptDigests();
         var leader = new NodeId(1);
-        Job[] jobs = [new Job([Words.Of("eval", "return 1".PadRight(bytes), 0).Kept()])];
-        Assert.Null(scripts.Choose(leader, jobs));
-        Assert.Equal(hasDigest, scripts.Choose(leader, jobs) is not null);
+        Operation[] operations = [new Operation([Words.Of("eval", "return 1".PadRight(bytes), 0).Kept()])];
+        Assert.Null(scripts.Choose(leader, operations));
+        Assert.Equal(hasDigest, scripts.Choose(leader, operations) is not null);
     }
 
     private static string Padded(string script) => script.PadRight(SourceBytes);

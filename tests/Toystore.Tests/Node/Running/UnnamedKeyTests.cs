@@ -44,7 +44,7 @@ public sealed class UnnamedKeyTests
 
             var (reply, milliseconds) = await cluster.TimeAsync(async () =>
                 isTransaction
-                    ? await commands.RunAsync(new Job([.. ids.Select(_ => script)]) { IsTransaction = true })
+                    ? await commands.RunAsync(new Operation([.. ids.Select(_ => script)]) { IsTransaction = true })
                     : new Reply.Array(await Task.WhenAll(ids.ConvertAll(_ => commands.RunAsync(script).AsTask())))
             );
 

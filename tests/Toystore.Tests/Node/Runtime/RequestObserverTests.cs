@@ -103,7 +103,7 @@ public sealed class RequestObserverTests : IDisposable
     public void An_error_that_a_script_makes_up_is_no_failure(bool runsHere, string script) => TestCluster.Run(Shape, async cluster =>
         {
             var key = cluster.KeyWhere(owners => (owners[0] == 0) == runsHere);
-            await cluster.Nodes[0].Engine.Commands.RunAsync(new Job([Words.Of("eval", script, 1, key).Kept()]));
+            await cluster.Nodes[0].Engine.Commands.RunAsync(new Operation([Words.Of("eval", script, 1, key).Kept()]));
             Assert.Equal(["eval invalid"], _measured.Take());
             Assert.Equal(0, (await CountsAsync(cluster)).Failures);
         });
@@ -151,16 +151,16 @@ public sealed class RequestObserverTests : IDisposable
         listener.Start();
         Allocations.None(() =>
         {
-            observer.Record(Operation.Get, requests: 2, time.GetTimestamp(), error: null);
+            observer.Record(RequestKind.Get, requests: 2, time.GetTimestamp(), error: null);
 
             // A request with a name would be offered to the samplers of other tests.
-            observer.Begin(new Operation(Name: null, Writes: true)).End(Errors.Overloaded);
+            observer.Begin(new RequestKind(Name: null, Writes: true)).End(Errors.Overloaded);
         });
         Assert.NotEqual(0, measured);
     }
 
     private static async Task<string> RunAsync(TestCluster cluster, string request) =>
-        Asking.Text(await cluster.Nodes[0].Engine.Commands.RunAsync(new Job([Asking.WordsOf(request)])));
+        Asking.Text(await cluster.Nodes[0].Engine.Commands.RunAsync(new Operation([Asking.WordsOf(request)])));
 
     private static async Task<(long Reads, long Writes, long Failures)> CountsAsync(TestCluster cluster)
     {

@@ -38,7 +38,7 @@ internal static class LogWorld
         cluster.Nodes.FindIndex(static node => node is { IsUp: true, Engine.Log.Tenure: not null });
 
     /// <summary>Has the leader run one of the operations in which Dynamo meets the log.</summary>
-    public static async Task<Reply> RunAtLeaderAsync(this TestCluster cluster, Job job)
+    public static async Task<Reply> RunAtLeaderAsync(this TestCluster cluster, Operation operation)
     {
         var answer = await cluster.TryAsync(
             cluster.NewTry() with
@@ -46,7 +46,7 @@ internal static class LogWorld
                 Sender = (ulong)Interlocked.Increment(ref s_senders),
                 IsAlone = true,
             },
-            job
+            operation
         );
         return Assert.Single(Assert.IsType<BatchAnswer.Ran>(answer).Replies);
     }
@@ -59,10 +59,10 @@ internal static class LogWorld
     }
 
     /// <summary>Gives the leader a try of a batch.</summary>
-    public static Task<BatchAnswer> TryAsync(this TestCluster cluster, BatchTry named, params Job[] jobs)
+    public static Task<BatchAnswer> TryAsync(this TestCluster cluster, BatchTry named, params Operation[] operations)
     {
         var tenure = (Tenure)cluster.Nodes[cluster.Leader()].Engine.Log!.Tenure!;
-        return tenure.RunAsync(named, jobs, Deadline.After(TimeSpan.FromSeconds(10), cluster.Time)).AsTask();
+        return tenure.RunAsync(named, operations, Deadline.After(TimeSpan.FromSeconds(10), cluster.Time)).AsTask();
     }
 
     /// <summary>Refuses some requests between all nodes, by their content and their target.</summary>
@@ -102,7 +102,7 @@ internal static class LogWorld
 
         var from = new ByteReader(bytes[1..]);
         BatchTry.Read(ref from);
-        return from.IsAtEnd ? 0 : JobCodec.DecodeJobs(from.Rest())?.Length ?? 1;
+        return from.IsAtEnd ? 0 : OperationCodec.DecodeOperations(from.Rest())?.Length ?? 1;
     }
 
     /// <summary>Fails the next batch with operations on a link. A connection that loses one request loses all later ones too.</summary>

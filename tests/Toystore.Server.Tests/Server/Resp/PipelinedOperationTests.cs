@@ -5,8 +5,8 @@ using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Server.Resp;
 
-/// <summary>Jobs that follow each other on a connection, and so share lists.</summary>
-public sealed class PipelinedJobTests : IAsyncLifetime
+/// <summary>Operations that follow each other on a connection, and so share lists.</summary>
+public sealed class PipelinedOperationTests : IAsyncLifetime
 {
     private ToystoreNode _node = null!;
     private RespServer _server = null!;
@@ -20,7 +20,7 @@ public sealed class PipelinedJobTests : IAsyncLifetime
     public async ValueTask DisposeAsync() => await _node.DisposeAsync();
 
     [Fact]
-    public async Task Each_client_gets_its_own_replies_in_order_whatever_comes_between_the_jobs() =>
+    public async Task Each_client_gets_its_own_replies_in_order_whatever_comes_between_the_operations() =>
         await Task.WhenAll(
             Enumerable
                 .Range(1, 8)
@@ -39,20 +39,20 @@ public sealed class PipelinedJobTests : IAsyncLifetime
         );
 
     [Fact]
-    public async Task The_jobs_of_a_client_that_reads_nothing_stop_after_one_batch()
+    public async Task The_operations_of_a_client_that_reads_nothing_stop_after_one_batch()
     {
-        const int Jobs = 600;
+        const int Operations = 600;
         await using var other = _server.Connect();
         await using var client = _server.Connect(unreadBytesMax: 1000);
         await other.AskAsync("EVAL \"redis.call('hset', KEYS[1], 'text', string.rep('x', 40000))\" 1 {a}hash");
-        await client.SendAsync(string.Concat(Enumerable.Repeat("HINCRBY {a}hash runs 1\r\nHGETALL {a}hash\r\n", Jobs)));
+        await client.SendAsync(string.Concat(Enumerable.Repeat("HINCRBY {a}hash runs 1\r\nHGETALL {a}hash\r\n", Operations)));
         await RedisServer.UntilAsync("a batch has run", async () => await RunsAsync() >= 128);
         for (var look = 0; look < 100; look++)
         {
             Assert.InRange(await RunsAsync(), 128, 140);
         }
 
-        for (var run = 1; run <= Jobs; run++)
+        for (var run = 1; run <= Operations; run++)
         {
             Assert.Equal($":{run}", await client.ReplyAsync());
             await client.ReplyAsync();

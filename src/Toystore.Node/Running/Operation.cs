@@ -7,12 +7,9 @@ using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Running;
 
-/// <summary>
-/// An <em>operation</em>: one command, or the commands of a transaction, which the leader runs without interruption. It is unrelated to
-/// the jobs of a work queue.
-/// </summary>
+/// <summary>One command, or the commands of a transaction, which the leader runs without interruption.</summary>
 /// <param name="Commands">The commands, each of <see cref="StoreCommands"/> and with a valid number of words.</param>
-internal sealed record Job(IReadOnlyList<WordList> Commands)
+internal sealed record Operation(IReadOnlyList<WordList> Commands)
 {
     private Summary _summary; // made when it is first needed, and kept, since many callers need it
 
@@ -31,19 +28,19 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// <summary>Copies of the keys of other slots that a merged command reads, as <see cref="NodeCommands.Dump"/> has given them.</summary>
     public IReadOnlyList<(Key Key, Reply Dump)> Foreign { get; init; } = [];
 
-    /// <summary>The user whose rights hold for the job's listings and scripts; null if these may do everything.</summary>
+    /// <summary>The user whose rights hold for the operation's listings and scripts; null if these may do everything.</summary>
     public string? User { get; init; }
 
-    /// <summary>The try of a .NET client's numbered write that the job is; null if it has no number.</summary>
+    /// <summary>The try of a .NET client's numbered write that the operation is; null if it has no number.</summary>
     public CallTry? Try { get; init; }
 
     /// <summary>True for a read that fails rather than be answered without a quorum, as when a write or a backup builds on it.</summary>
     public bool RefusesStale { get; init; }
 
-    /// <summary>The footprint for the leader to fill; null if nobody asks which keys the job uses.</summary>
+    /// <summary>The footprint for the leader to fill; null if nobody asks which keys the operation uses.</summary>
     public Footprint? Footprint { get; init; }
 
-    /// <summary>The client among whose jobs this one keeps its place; null if no other job has to wait for it.</summary>
+    /// <summary>The client among whose operations this one keeps its place; null if no other operation has to wait for it.</summary>
     public ClientState? Client { get; set; }
 
     /// <summary>For a transaction that only reads and merges, runs its commands one by one. Null if it must stay whole.</summary>
@@ -61,7 +58,7 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// <summary>The times that leaders have reported for it; null while all were short. Not sent.</summary>
     public OperationTimes? Times { get; set; }
 
-    /// <summary>The time after which the job must not begin, if its caller has its own; otherwise null. Not sent.</summary>
+    /// <summary>The time after which the operation must not begin, if its caller has its own; otherwise null. Not sent.</summary>
     public Deadline? Deadline { get; set; }
 
     /// <summary>True for a write that does not depend on what its keys hold, or a step of one. Not sent.</summary>
@@ -71,16 +68,16 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
         init;
     }
 
-    /// <summary>True if one owner may answer the job without a quorum: a single read, and no script.</summary>
+    /// <summary>True if one owner may answer the operation without a quorum: a single read, and no script.</summary>
     public bool MayBeStale => !RefusesStale && !IsWrite && !IsAtomic && !IsScriptOrTransaction;
 
-    /// <summary>True if the job may change keys.</summary>
+    /// <summary>True if the operation may change keys.</summary>
     public bool IsWrite => Summed.IsWrite;
 
-    /// <summary>True if the job may change keys, and has no command that only reads.</summary>
+    /// <summary>True if the operation may change keys, and has no command that only reads.</summary>
     public bool OnlyWrites => Summed is { IsWrite: true, HasRead: false };
 
-    /// <summary>True if the job depends on what it reads, so that only the log's leader can run it.</summary>
+    /// <summary>True if the operation depends on what it reads, so that only the log's leader can run it.</summary>
     public bool IsAtomic => Summed.IsAtomic;
 
     /// <summary>True for a transaction or a script.</summary>
@@ -104,11 +101,11 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// <summary>The length of all words, in bytes.</summary>
     public long Bytes => Summed.Bytes;
 
-    /// <summary>The keys that the job names. Words that are no valid keys are left to their commands.</summary>
+    /// <summary>The keys that the operation names. Words that are no valid keys are left to their commands.</summary>
     public ReadOnlySpan<Key> Keys =>
         Summed.Keys is { } keys ? keys.AsSpan(0, Summed.KeyCount) : new ReadOnlySpan<Key>(in Summed.First)[..Summed.KeyCount];
 
-    /// <summary>The slot of all keys that the job names; null if it names none, or keys of several slots.</summary>
+    /// <summary>The slot of all keys that the operation names; null if it names none, or keys of several slots.</summary>
     public Slot? OnlySlot => Summed.OnlySlot;
 
     /// <summary>Returns what a blocking command waits for (see <see cref="Awaited"/>); no keys if it is answered at once.</summary>
@@ -144,10 +141,10 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
         }
     }
 
-    /// <summary>Returns the command that a request of a job asks for.</summary>
+    /// <summary>Returns the command that a request of an operation asks for.</summary>
     public static StoreCommand CommandOf(Words request) => request.Command!;
 
-    /// <summary>True if the job may run without a majority. Only its sender can tell.</summary>
+    /// <summary>True if the operation may run without a majority. Only its sender can tell.</summary>
     public bool MayFallBack(ClusterSnapshot cluster) => !IsAtomic && (IsElementCall || !cluster.RefusesWithoutMajority);
 
     private Summary Sum()

@@ -4,7 +4,7 @@ using Toystore.Tests.Server.Access;
 namespace Toystore.Tests.Server.Resp;
 
 /// <summary>Scripts and transactions can call what they can call in Redis.</summary>
-public sealed class CommandsInJobsTests : SingleNodeTests
+public sealed class CommandsInOperationsTests : SingleNodeTests
 {
     private const string Call = "EVAL return(redis.pcall(unpack(ARGV))) 0";
 
@@ -59,7 +59,7 @@ public sealed class CommandsInJobsTests : SingleNodeTests
     [InlineData("SELECT 1; SET a 1; FLUSHALL ASYNC; EXISTS a; SELECT 0; EXISTS n", "+OK +OK +OK :0 +OK :0")]
     [InlineData("OBJECT ENCODING n; SET n abc; OBJECT ENCODING n; MEMORY USAGE n", "int +OK embstr :4")]
     [InlineData("FLUSHDB now; SCAN x; SCAN 0 COUNT 0; GET n", "-ERR syntax error -ERR invalid cursor -ERR syntax error 0")]
-    public async Task A_command_sees_the_earlier_writes_of_its_job_and_none_of_the_later_ones(string requests, string replies)
+    public async Task A_command_sees_the_earlier_writes_of_its_operation_and_none_of_the_later_ones(string requests, string replies)
     {
         await using var client = Server.Connect();
         var calls = requests.Split("; ").Select(static request => $"redis.pcall('{string.Join("','", request.Split(' '))}')");
@@ -134,7 +134,7 @@ public sealed class CommandsInJobsTests : SingleNodeTests
     }
 
     [Fact]
-    public async Task A_flush_in_a_job_gets_one_line_in_the_audit_log()
+    public async Task A_flush_in_a_operation_gets_one_line_in_the_audit_log()
     {
         await using var server = await GuardedServer.StartAsync();
         await server.SetAsync("u", "+@all ~*");

@@ -14,7 +14,7 @@ using Toystore.Node.Watching;
 namespace Toystore.Node;
 
 /// <summary>The parts that run commands, scripts and transactions, with the log or without it, wired together.</summary>
-internal sealed class JobParts
+internal sealed class OperationParts
 {
     private static readonly Reply NoRedisEndpoint = new Reply.Error(
         "ERR The node that runs the script needs a Redis endpoint to answer commands about the server."
@@ -22,7 +22,7 @@ internal sealed class JobParts
 
     private readonly ReplacedElements _replaced;
 
-    public JobParts(
+    public OperationParts(
         NodeBasis basis,
         CopyParts copies,
         RequestParts requests,
@@ -59,7 +59,7 @@ internal sealed class JobParts
             basis.Options.ScrubPause,
             () => Commands!
         );
-        var queries = new JobQueries(
+        var queries = new OperationQueries(
             parts.Cluster,
             parts.Peers,
             parts.HintStore,
@@ -129,7 +129,7 @@ internal sealed class JobParts
     /// <summary>Runs operations without the log.</summary>
     public Merger Merger { get; }
 
-    /// <summary>The action that tells the marked caches of a key that a job uses without naming it.</summary>
+    /// <summary>The action that tells the marked caches of a key that an operation uses without naming it.</summary>
     public Action<Key>? CacheUsed { get; set; }
 
     /// <summary>Runs the commands of this node's clients.</summary>

@@ -10,16 +10,17 @@ using Toystore.Node.Peers.Messages;
 namespace Toystore.Node.Running;
 
 /// <summary>
-/// Encodes jobs and their replies, for the way between the node that a client asked and the one that runs them (docs/protocols/wire.md).
+/// Encodes operations and their replies, for the way between the node that a client asked and the one that runs them
+/// (docs/protocols/wire.md).
 /// </summary>
-internal static class JobCodec
+internal static class OperationCodec
 {
-    /// <summary>The size limit for the jobs or replies in one frame, in bytes.</summary>
+    /// <summary>The size limit for the operations or replies in one frame, in bytes.</summary>
     public const int BytesMax = 100 << 20;
 
-    private const int HeaderBytesMax = 128; // a message usually has a shorter one before its jobs or replies
+    private const int HeaderBytesMax = 128; // a message usually has a shorter one before its operations or replies
     private const int BytesBesideWords = 64; // of a usual batch
-    private const int BytesOfJob = 8; // beside its commands
+    private const int BytesOfOperation = 8; // beside its commands
     private const int BytesOfCommand = 16; // beside the words of a usual one
     private const int OfTransaction = 1;
     private const int OfUser = 2;
@@ -33,7 +34,7 @@ internal static class JobCodec
         $"The reply exceeds {BytesMax >> 20} MiB, the limit between nodes; nothing was done. Ask for it in parts."
     ) with
     {
-        Code = RefusalCode.JobTooLarge,
+        Code = RefusalCode.OperationTooLarge,
     };
 
     private enum Tag : byte
@@ -66,9 +67,9 @@ internal static class JobCodec
         Limit,
     }
 
-    /// <summary>Encodes jobs. <paramref name="digests"/>: sent instead of script sources (<see cref="ScriptDigests"/>).</summary>
+    /// <summary>Encodes operations. <paramref name="digests"/>: sent instead of script sources (<see cref="ScriptDigests"/>).</summary>
     public static ReadOnlyMemory<byte> Encode(
-        Job[] jobs,
+        Operation[] operations,
         Dictionary<WordList, string>? digests = null,
         Action<ByteWriter>? writeHeader = null
     )
@@ -77,33 +78,35 @@ internal static class JobCodec
         var bytes = new ArrayBufferWriter<byte>(
             HeaderBytesMax
                 + BytesBesideWords
-                + (int)jobs.Sum(static job => job.Bytes + BytesOfJob + (BytesOfCommand * job.Commands.Count))
+                + (int)operations.Sum(static operation => operation.Bytes + BytesOfOperation + (BytesOfCommand * operation.Commands.Count))
                 - saved
         );
         var to = new ByteWriter(bytes);
         writeHeader?.Invoke(to);
-        to.Count(jobs.Length);
-        foreach (var job in jobs)
+        to.Count(operations.Length);
+        foreach (var operation in operations)
         {
-            Write(to, job, digests);
+            Write(to, operation, digests);
         }
 
-        WriteClients(to, jobs);
+        WriteClients(to, operations);
         return bytes.WrittenMemory;
     }
 
-    /// <summary>Decodes jobs, as slices of the bytes; null if the bytes are malformed, or name an unknown command or script.</summary>
-    public static Job[]? DecodeJobs(ReadOnlyMemory<byte> bytes, ScriptDigests? scripts = null)
+    /// <summary>
+    /// Decodes operations, as slices of the bytes; null if the bytes are malformed, or name an unknown command or script.
+    /// </summary>
+    public static Operation[]? DecodeOperations(ReadOnlyMemory<byte> bytes, ScriptDigests? scripts = null)
     {
         var from = new ByteReader(bytes);
-        var jobs = new Job[from.Count(bytesEach: 4)];
-        for (var index = 0; index < jobs.Length && !from.HasFailed; index++)
+        var operations = new Operation[from.Count(bytesEach: 4)];
+        for (var index = 0; index < operations.Length && !from.HasFailed; index++)
         {
-            jobs[index] = ReadJob(ref from, scripts);
+            operations[index] = ReadOperation(ref from, scripts);
         }
 
-        ReadClients(ref from, jobs);
-        return from.IsWhole && jobs.Length > 0 ? jobs : null;
+        ReadClients(ref from, operations);
+        return from.IsWhole && operations.Length > 0 ? operations : null;
     }
 
     /// <summary>Encodes replies. A reply that is too large by itself becomes an error; the leader limits the total of the rest.</summary>
@@ -162,25 +165,25 @@ internal static class JobCodec
         return bytes;
     }
 
-    // Clients are numbered from 1, in the order of their first jobs. A job without a client has 0.
-    private static void WriteClients(ByteWriter to, Job[] jobs)
+    // Clients are numbered from 1, in the order of their first operations. An operation without a client has 0.
+    private static void WriteClients(ByteWriter to, Operation[] operations)
     {
         var numbers = new Dictionary<ClientState, int>();
-        foreach (var job in jobs)
+        foreach (var operation in operations)
         {
-            if (job.Client is not null)
+            if (operation.Client is not null)
             {
-                numbers.TryAdd(job.Client, numbers.Count + 1);
+                numbers.TryAdd(operation.Client, numbers.Count + 1);
             }
 
-            to.Count(job.Client is null ? 0 : numbers[job.Client]);
+            to.Count(operation.Client is null ? 0 : numbers[operation.Client]);
         }
     }
 
-    private static void ReadClients(ref ByteReader from, Job[] jobs)
+    private static void ReadClients(ref ByteReader from, Operation[] operations)
     {
         List<ClientState?> clients = [null];
-        for (var index = 0; index < jobs.Length && !from.HasFailed; index++)
+        for (var index = 0; index < operations.Length && !from.HasFailed; index++)
         {
             var number = from.Number(limit: clients.Count + 1);
             if (number == clients.Count)
@@ -188,38 +191,39 @@ internal static class JobCodec
                 clients.Add(new ClientState());
             }
 
-            jobs[index].Client = clients[number];
+            operations[index].Client = clients[number];
         }
     }
 
-    private static void Write(ByteWriter to, Job job, Dictionary<WordList, string>? digests)
+    private static void Write(ByteWriter to, Operation operation, Dictionary<WordList, string>? digests)
     {
         var hasDatabases = false;
-        for (var index = 0; index < job.Commands.Count; index++)
+        for (var index = 0; index < operation.Commands.Count; index++)
         {
-            hasDatabases |= job.Commands[index].Database != 0;
+            hasDatabases |= operation.Commands[index].Database != 0;
         }
 
-        var flags = (job.IsTransaction ? OfTransaction : 0) | (job.User is null ? 0 : OfUser) | (hasDatabases ? HasDatabases : 0);
-        to.U8((byte)(flags | (job.Footprint is null ? 0 : WantsFootprint) | (job.Try is null ? 0 : IsNumbered)));
-        job.Try?.Write(to);
-        if (job.User is { } user)
+        var flags =
+            (operation.IsTransaction ? OfTransaction : 0) | (operation.User is null ? 0 : OfUser) | (hasDatabases ? HasDatabases : 0);
+        to.U8((byte)(flags | (operation.Footprint is null ? 0 : WantsFootprint) | (operation.Try is null ? 0 : IsNumbered)));
+        operation.Try?.Write(to);
+        if (operation.User is { } user)
         {
             to.Ascii(user);
         }
 
-        to.Bool(job.IsStrict);
-        to.Bool(job.Place is not null);
-        if (job.Place is { } place)
+        to.Bool(operation.IsStrict);
+        to.Bool(operation.Place is not null);
+        if (operation.Place is { } place)
         {
             to.U64((ulong)place.Poller);
             to.U64((ulong)place.Ticket);
         }
 
-        to.Count(job.Commands.Count);
-        for (var index = 0; index < job.Commands.Count; index++)
+        to.Count(operation.Commands.Count);
+        for (var index = 0; index < operation.Commands.Count; index++)
         {
-            var request = job.Commands[index];
+            var request = operation.Commands[index];
             if (hasDatabases)
             {
                 to.U8((byte)request.Database);
@@ -228,15 +232,15 @@ internal static class JobCodec
             Write(to, request, digests?.GetValueOrDefault(request));
         }
 
-        to.Count(job.Watched.Count);
-        foreach (var (key, version) in job.Watched)
+        to.Count(operation.Watched.Count);
+        foreach (var (key, version) in operation.Watched)
         {
             to.Key(key);
             to.U64((ulong)version);
         }
 
-        to.Count(job.Foreign.Count);
-        foreach (var (key, dump) in job.Foreign)
+        to.Count(operation.Foreign.Count);
+        foreach (var (key, dump) in operation.Foreign)
         {
             to.Key(key);
             Write(to, dump);
@@ -258,7 +262,7 @@ internal static class JobCodec
         }
     }
 
-    private static Job ReadJob(ref ByteReader from, ScriptDigests? scripts)
+    private static Operation ReadOperation(ref ByteReader from, ScriptDigests? scripts)
     {
         var flags = from.U8(max: OfTransaction | OfUser | HasDatabases | WantsFootprint | IsNumbered);
         var numbered = (flags & IsNumbered) != 0 ? CallTry.Read(ref from) : null;
@@ -295,7 +299,7 @@ internal static class JobCodec
             foreign[index] = (from.Key(), ReadReply(ref from, depth: 0));
         }
 
-        return new Job(commands)
+        return new Operation(commands)
         {
             IsTransaction = isTransaction,
             IsStrict = isStrict,
@@ -343,7 +347,7 @@ internal static class JobCodec
             Reply.Either => Tag.Either,
             Reply.Needs => Tag.Needs,
             Reply.Stale => Tag.Stale,
-            _ => throw new InvalidOperationException($"No job is answered by a {reply.GetType()}."),
+            _ => throw new InvalidOperationException($"No operation is answered by a {reply.GetType()}."),
         };
 
     private static void Write(ByteWriter to, Reply reply)

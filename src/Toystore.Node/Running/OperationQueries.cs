@@ -17,7 +17,7 @@ namespace Toystore.Node.Running;
 /// Runs the <em>queries</em> of a script or transaction: questions that its open keys cannot answer, such as a listing of keys. The
 /// operation is undone, and runs again with the result. No query may wait for the log. Safe to call from any thread.
 /// </summary>
-internal sealed class JobQueries(
+internal sealed class OperationQueries(
     CurrentCluster current,
     IPeers peers,
     HintStore hints,
@@ -45,8 +45,10 @@ internal sealed class JobQueries(
         "The audit log of the node that runs the script cannot be written; nothing was done."
     );
 
-    /// <summary>Adds the result of a query to those of the job. Returns the job's error if that fails; otherwise null.</summary>
-    public async Task<Reply?> RunAsync(Job job, Query query, QueryState state, Deadline until)
+    /// <summary>
+    /// Adds the result of a query to those of the operation. Returns the operation's error if that fails; otherwise null.
+    /// </summary>
+    public async Task<Reply?> RunAsync(Operation operation, Query query, QueryState state, Deadline until)
     {
         var results = state.Results;
         try
@@ -70,7 +72,7 @@ internal sealed class JobQueries(
                     results.Add(counts with { Result = (await ListAsync(new ListOptions { Counts = true, Limit = 1 })).Counts });
                     return null;
                 case Query.Server asked:
-                    results.Add(asked with { Result = await InTimeAsync(askServerAsync(job.User, asked.Request).AsTask(), until) });
+                    results.Add(asked with { Result = await InTimeAsync(askServerAsync(operation.User, asked.Request).AsTask(), until) });
                     return null;
                 case Query.Receivers(var channels):
                     await CountReceiversAsync(channels, state, until);
@@ -79,7 +81,7 @@ internal sealed class JobQueries(
                     results.Add(asked, await IsUpToDateAsync(asked, until));
                     return null;
                 case Query.Audit audit:
-                    var isLogged = await InTimeAsync(auditAsync(job.User, audit.Command).AsTask(), until);
+                    var isLogged = await InTimeAsync(auditAsync(operation.User, audit.Command).AsTask(), until);
                     results.Add(audit);
                     return isLogged ? null : Unlogged;
                 default:
@@ -94,7 +96,7 @@ internal sealed class JobQueries(
         Task<ListOutcome.Page> ListAsync(ListOptions options) => ListPageAsync(options, state, until);
     }
 
-    // A silent member counts as without listeners, as for any PUBLISH. It must not fail the job, or hold up its slot for long.
+    // A silent member counts as without listeners, as for any PUBLISH. It must not fail the operation, or hold up its slot for long.
     private async Task CountReceiversAsync(IReadOnlyList<ChannelName> channels, QueryState state, Deadline until)
     {
         await Task.Yield(); // a single member answers at once
@@ -112,8 +114,8 @@ internal sealed class JobQueries(
         Task WaitAsync(Task answers) => Alarm.EndsBeforeAsync(answers, giveUpAt, wheel).AsTask();
     }
 
-    // True if this node has every write that any member holds of a key and of the given elements, so that the job may skip a write that
-    // changes nothing. False in any doubt. A read sees one group of owners, so it cannot tell with regions or during a move.
+    // True if this node has every write that any member holds of a key and of the given elements, so that the operation may skip a write
+    // that changes nothing. False in any doubt. A read sees one group of owners, so it cannot tell with regions or during a move.
     private async Task<bool> IsUpToDateAsync(Query.UpToDate query, Deadline until)
     {
         var cluster = current.Now;
@@ -164,7 +166,7 @@ internal sealed class JobQueries(
         }
     }
 
-    // The deadline for a query whose result the job can do without.
+    // The deadline for a query whose result the operation can do without.
     private Deadline BriefDeadline(Deadline until) =>
         Deadline.After(TimeSpan.FromTicks(Math.Min(limits.Timeout.Ticks / 4, until.Remaining(time).Ticks / 2)), time);
 
@@ -190,9 +192,9 @@ internal sealed class JobQueries(
     }
 }
 
-/// <summary>The findings of a job's queries.</summary>
+/// <summary>The findings of an operation's queries.</summary>
 /// <param name="Results">Their results.</param>
-/// <param name="Seed">The seed of the runs that have asked. With another, the job might ask for other things.</param>
+/// <param name="Seed">The seed of the runs that have asked. With another, the operation might ask for other things.</param>
 internal sealed record QueryState(QueryResults Results, ulong Seed)
 {
     /// <summary>The members that have not answered, so that only one page waits for each. Replaced whole.</summary>

@@ -4,18 +4,18 @@ using Toystore.Tasks;
 
 namespace Toystore.Node.Clients;
 
-/// <summary>The receiver of the replies of jobs.</summary>
-internal interface IJobReceiver
+/// <summary>The receiver of the replies of operations.</summary>
+internal interface IReplyReceiver
 {
-    /// <summary>Takes the reply of a job, or the exception of a bug.</summary>
+    /// <summary>Takes the reply of an operation, or the exception of a bug.</summary>
     void End(int number, Reply? reply, Exception? problem);
 
-    /// <summary>Wakes the receiver, once after <see cref="End"/> was called for all jobs that have ended together.</summary>
+    /// <summary>Wakes the receiver, once after <see cref="End"/> was called for all operations that have ended together.</summary>
     void Wake();
 }
 
-/// <summary>The receiver of one job.</summary>
-internal sealed class SingleJob : Completion<Reply>, IJobReceiver
+/// <summary>The receiver of one operation.</summary>
+internal sealed class SingleReply : Completion<Reply>, IReplyReceiver
 {
     /// <inheritdoc/>
     public void End(int number, Reply? reply, Exception? problem)
@@ -35,21 +35,21 @@ internal sealed class SingleJob : Completion<Reply>, IJobReceiver
 }
 
 /// <summary>
-/// The jobs that a connection has read one after the other, by their numbers. None has a task of its own: the connection waits for the
-/// list, and is woken once for all replies of a batch. One thread starts the jobs, another may take their replies. It can be used again
-/// once all are taken.
+/// The operations that a connection has read one after the other, by their numbers. None has a task of its own: the connection waits for
+/// the list, and is woken once for all replies of a batch. One thread starts the operations, another may take their replies. It can be used
+/// again once all are taken.
 /// </summary>
-internal abstract class JobList : AnswerSignal, IJobReceiver
+internal abstract class OperationList : AnswerSignal, IReplyReceiver
 {
-    /// <summary>The largest number of jobs.</summary>
-    public const int JobsMax = 32;
+    /// <summary>The largest number of operations.</summary>
+    public const int OperationsMax = 32;
 
-    private readonly Entry[] _entries = new Entry[JobsMax];
+    private readonly Entry[] _entries = new Entry[OperationsMax];
 
-    /// <summary>True if a job has ended.</summary>
+    /// <summary>True if an operation has ended.</summary>
     public bool HasEnded(int number) => Volatile.Read(ref _entries[number].Outcome) is not null;
 
-    /// <summary>Returns the reply of a job that has ended, and forgets it.</summary>
+    /// <summary>Returns the reply of an operation that has ended, and forgets it.</summary>
     public ValueTask<Reply> Take(int number)
     {
         var outcome = _entries[number].Outcome;
@@ -57,10 +57,10 @@ internal abstract class JobList : AnswerSignal, IJobReceiver
         return outcome is Reply reply ? new(reply) : ValueTask.FromException<Reply>((Exception)outcome!);
     }
 
-    /// <summary>Notes that the node has admitted a job, which is about to join its queue.</summary>
-    public void Begin(int number, in AdmittedJob admitted) => _entries[number].Admitted = admitted;
+    /// <summary>Notes that the node has admitted an operation, which is about to join its queue.</summary>
+    public void Begin(int number, in AdmittedOperation admitted) => _entries[number].Admitted = admitted;
 
-    /// <summary>Awaits the reply of a job that runs as a task or was refused, and stores it under its number.</summary>
+    /// <summary>Awaits the reply of an operation that runs as a task or was refused, and stores it under its number.</summary>
     public async Unawaited FollowAsync(int number, ValueTask<Reply> running)
     {
         try
@@ -103,7 +103,7 @@ internal abstract class JobList : AnswerSignal, IJobReceiver
 
     private struct Entry
     {
-        public AdmittedJob? Admitted;
-        public object? Outcome; // a reply or an exception; null until the job has ended
+        public AdmittedOperation? Admitted;
+        public object? Outcome; // a reply or an exception; null until the operation has ended
     }
 }

@@ -5,39 +5,39 @@ using Toystore.Node.Clients;
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// Jobs that follow each other on a connection, and share one entry of its <see cref="ReplyQueue"/>. The reader adds to them while they are
-/// the last entry, and the <see cref="ReplyLoop"/> has not caught up with it.
+/// Operations that follow each other on a connection, and share one entry of its <see cref="ReplyQueue"/>. The reader adds to them while
+/// they are the last entry, and the <see cref="ReplyLoop"/> has not caught up with it.
 /// </summary>
 /// <param name="spares">The pool that the list returns to.</param>
-internal sealed class PipelinedJobs(ConcurrentQueue<PipelinedJobs> spares) : JobList
+internal sealed class PipelinedOperations(ConcurrentQueue<PipelinedOperations> spares) : OperationList
 {
     private const int SparesMax = 512;
 
     private readonly Lock _lock = new(); // guards the count, and the end of the adding
-    private readonly PendingReply[] _requests = new PendingReply[JobsMax];
-    private ReplyQueue? _queue; // null once all jobs are answered
+    private readonly PendingReply[] _requests = new PendingReply[OperationsMax];
+    private ReplyQueue? _queue; // null once all operations are answered
     private int _count;
 
     /// <summary>Returns an empty list for a queue.</summary>
-    public static PipelinedJobs Rent(ConcurrentQueue<PipelinedJobs> spares, ReplyQueue queue)
+    public static PipelinedOperations Rent(ConcurrentQueue<PipelinedOperations> spares, ReplyQueue queue)
     {
-        var jobs = spares.TryDequeue(out var spare) ? spare : new PipelinedJobs(spares);
-        lock (jobs._lock)
+        var operations = spares.TryDequeue(out var spare) ? spare : new PipelinedOperations(spares);
+        lock (operations._lock)
         {
-            jobs._count = 0;
-            jobs._queue = queue;
+            operations._count = 0;
+            operations._queue = queue;
         }
 
-        return jobs;
+        return operations;
     }
 
-    /// <summary>Adds a request, whose job the caller has to start. Returns false if it needs another list.</summary>
+    /// <summary>Adds a request, whose operation the caller has to start. Returns false if it needs another list.</summary>
     public bool TryAdd(ReplyQueue queue, in PendingReply request, out int number)
     {
         lock (_lock)
         {
             number = _count;
-            if (_queue != queue || _count == JobsMax)
+            if (_queue != queue || _count == OperationsMax)
             {
                 return false;
             }
@@ -47,7 +47,9 @@ internal sealed class PipelinedJobs(ConcurrentQueue<PipelinedJobs> spares) : Job
         }
     }
 
-    /// <summary>Returns true if there is a job with some number. Otherwise none will follow, and the list must not be used again.</summary>
+    /// <summary>
+    /// Returns true if there is an operation with some number. Otherwise none will follow, and the list must not be used again.
+    /// </summary>
     public bool HasOrClose(int number)
     {
         lock (_lock)
@@ -68,7 +70,7 @@ internal sealed class PipelinedJobs(ConcurrentQueue<PipelinedJobs> spares) : Job
         return false;
     }
 
-    /// <summary>Returns the request of a job that has ended, with its reply, and forgets both.</summary>
+    /// <summary>Returns the request of an operation that has ended, with its reply, and forgets both.</summary>
     public PendingReply TakeAnswered(int number)
     {
 #pragma warning disable CA2012 // it has ended, and the reply loop awaits it once
