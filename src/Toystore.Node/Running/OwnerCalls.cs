@@ -22,6 +22,8 @@ internal sealed class OwnerCalls(
     TimeProvider time
 )
 {
+    private const int TimeoutsOfWaitMax = 8;
+
     /// <summary>The reply to an operation whose key no owner within reach can answer for. Its sender may merge it.</summary>
     public static readonly Reply OutOfReach = Errors.Of(
         ErrorCause.Unavailable,
@@ -38,10 +40,15 @@ internal sealed class OwnerCalls(
         Code = RefusalCode.NoCopy,
     };
 
+    private static readonly TimeSpan LongerWaitLasts = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(50);
 
     private readonly ConcurrentDictionary<NodeId, Deadline> _slowUntil = new(); // owners that are asked last
+    private volatile LongerWait? _longer; // null until no owner has answered a load within the long wait
+
+    // The time that an owner gets once none has answered quickly.
+    private TimeSpan LongWait => _longer is { } longer && !longer.Until.HasPassed(time) ? longer.Span : 2 * limits.Timeout;
 
     /// <inheritdoc cref="Owner.Peek"/>
     public Container? PeekOwn(Slot slot, Key key, long needed) => own.Peek(slot, key, needed);
@@ -182,18 +189,30 @@ internal sealed class OwnerCalls(
                 return NoCopy;
             }
 
-            if (waited > limits.Timeout)
+            // The record may be large. With four owners or more, the short tries alone take the whole timeout.
+            if (!haveAllAnswered && patience < limits.Timeout)
             {
-                return TooSlow;
+                patience = LongWait;
             }
-
-            if (!haveAllAnswered)
+            else if (waited > limits.Timeout)
             {
-                patience = 2 * limits.Timeout; // the record may be large
+                if (!haveAllAnswered)
+                {
+                    NoteTooShort(patience);
+                }
+
+                return TooSlow;
             }
 
             await Task.Delay(pause, time);
         }
+    }
+
+    // Disks that need longer for a page would otherwise never have their collections loaded.
+    private void NoteTooShort(TimeSpan wait)
+    {
+        var next = Math.Min(2 * wait.Ticks, TimeoutsOfWaitMax * limits.Timeout.Ticks);
+        _longer = new LongerWait(TimeSpan.FromTicks(next), Deadline.After(LongerWaitLasts, time));
     }
 
     private (bool IsSlow, bool IsFar, bool IsOther) RankOf(ClusterSnapshot now, NodeId owner) =>
@@ -202,6 +221,8 @@ internal sealed class OwnerCalls(
             !now.IsNear(owner),
             owner != now.Self
         );
+
+    private sealed record LongerWait(TimeSpan Span, Deadline Until);
 
     private enum LoadStep
     {

@@ -48,7 +48,7 @@ public sealed class SeedTests
 
     [Fact]
     public void A_read_with_R_1_that_reaches_no_owner_finds_nothing_and_is_marked_as_stale() =>
-        AssertPasses(4_000_023_507_037, reaches: ["R = 1, stale) shows nothing"], faults: [5, 6]);
+        AssertPasses(4_000_023_507_037, reaches: ["R = 1, stale) shows nothing"]);
 
     [Fact]
     public void A_stale_answer_has_heard_no_owner_if_the_key_has_only_one() =>
@@ -164,6 +164,10 @@ public sealed class SeedTests
     [Fact]
     public void A_SET_that_the_log_has_made_is_no_fallback_although_its_node_has_counted_one() =>
         AssertPasses(35_507_007, reaches: ["is told Done of v827"]);
+
+    [Fact]
+    public void A_collection_is_loaded_although_five_owners_each_need_three_timeouts_for_a_page() =>
+        AssertPasses(19_508_027, reaches: ["The owners of the key are slow"]);
 
     // Assert.Null would cut the message short.
     private static void AssertPasses(ulong seed, string[] reaches, int[]? faults = null)
