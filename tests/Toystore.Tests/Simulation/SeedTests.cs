@@ -84,7 +84,7 @@ public sealed class SeedTests
     public void A_node_alone_reports_damage_that_nobody_else_can_repair() => AssertPasses(6389, reaches: [RecordIsDamaged]);
 
     [Fact]
-    public void A_slot_that_could_not_be_scanned_is_scanned_once_its_record_is_restored() => AssertPasses(683, reaches: [ScanFails]);
+    public void A_slot_that_could_not_be_scanned_is_scanned_once_its_record_is_restored() => AssertPasses(733, reaches: [ScanFails]);
 
     [Fact]
     public void Slots_are_dropped_without_leaving_the_simulation() => AssertPasses(3_000_050, reaches: [SlotsAreDropped]);
