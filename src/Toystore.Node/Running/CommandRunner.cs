@@ -278,7 +278,7 @@ internal sealed class CommandRunner(
 
     private async Task<Reply?> AskAsync(Operation operation, Query query, QueryState state)
     {
-        // These ask the copies, which have to have all that memory has.
+        // Listings and counts read the copies, so those must first get all that memory has.
         if (query is Query.MoreKeys or Query.AllKeys or Query.Counts or Query.UpToDate)
         {
             workspace.Flush();
