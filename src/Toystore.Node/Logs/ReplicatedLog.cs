@@ -1,6 +1,4 @@
-using System.Buffers;
 using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Toystore.Core;
@@ -13,7 +11,6 @@ using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Node.Sockets;
-using Toystore.Storage;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Logs;
@@ -38,26 +35,23 @@ internal sealed class ReplicatedLog(
     ILogger logger
 ) : BackgroundLoop
 {
-    private const int HeartbeatBytesMax = 256;
     private static readonly LogOptions Options = new();
-    private static readonly TimeSpan MessageTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SleepMax = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan AfterFailedTurn = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan AfterFailedWrite = TimeSpan.FromMilliseconds(100);
 
     private readonly ConcurrentQueue<Action> _inbox = new(); // bounded by the calls that peers and clients may have under way
-    private readonly Dictionary<NodeId, Deadline> _askAt = [];
+    private readonly VoterClock _clock = new(Options, time, logger);
     private readonly Deadline _startsUntil = Deadline.After(Options.StepTimeout, time);
     private volatile LogVoter? _voter; // null until the disk has been read
     private volatile LogLeader? _leader;
     private volatile LogLeader? _confirmable; // the leader, while this voter completes its majority
     private volatile ITenure? _tenure;
-    private ImmutableDictionary<NodeId, StoreWrite> _disks = ImmutableDictionary<NodeId, StoreWrite>.Empty; // as other voters report them
-    private KeepAlive _keepAlive = null!; // made by the loop
+    private VoterLinks _links = null!; // made by the loop
     private Task _writing = Task.CompletedTask;
     private Topology? _topology;
     private Deadline? _alarmAt;
-    private TimeSpan _paused; // the time for which the loop could not run
-    private long _busySince;
+    private int _starts; // of the voter. No posted action keeps a voter, which may have failed by the time that it runs
 
     /// <summary>Raised on the loop when <see cref="Leader"/> has changed.</summary>
     public event Action? LeaderChanged;
@@ -90,17 +84,14 @@ internal sealed class ReplicatedLog(
     public Readiness Readiness =>
         _voter switch
         {
-            _ when IsDiskRefusing => Readiness.Unable,
+            _ when Disks.IsOwnRefusing => Readiness.Unable,
             null when _startsUntil.HasPassed(time) => Readiness.Unable,
             { Trust: DiskTrust.Lost } => Readiness.LacksLog,
             _ => Readiness.Ready,
         };
 
-    /// <summary>True if so many voters report a disk that takes no entries that nothing can be committed.</summary>
-    public bool LacksDisks => (OwnDisk != StoreWrite.Done || !_disks.IsEmpty) && rank.LacksQuorum(ReadinessByDisk) && !rank.LacksQuorum();
-
-    /// <inheritdoc cref="LogStore.Problem"/>
-    public string? DiskProblem => store.Problem;
+    /// <summary>The voters' disks.</summary>
+    public VoterDisks Disks { get; } = new(cluster, store, rank);
 
     /// <summary>An awaitable that goes on in the loop, up to the next <c>await</c>.</summary>
     public LoopTurn Turn => new(this);
@@ -110,17 +101,6 @@ internal sealed class ReplicatedLog(
 
     /// <summary>The index that the next entry will begin at. Only for the loop.</summary>
     public long NextIndex => _voter!.Last.Index + 1;
-
-    private bool IsDiskRefusing
-    {
-        get => Volatile.Read(ref field);
-        set => Volatile.Write(ref field, value);
-    }
-
-    // A full disk takes entries until its reserve is used up.
-    private StoreWrite OwnDisk => IsDiskRefusing && store.Writable == StoreWrite.Full ? StoreWrite.Failed : store.Writable;
-
-    private Instant Now => new((time.GetElapsedTime(0, time.GetTimestamp()) - _paused).Ticks);
 
     public override void Start() =>
         Detached.Start(
@@ -151,18 +131,12 @@ internal sealed class ReplicatedLog(
     /// </summary>
     public bool Confirms(Term term) => _confirmable?.Term == term;
 
-    /// <summary>Returns the state of this node's disk, or the one that a voter has last reported. That of any other node is Done.</summary>
-    public StoreWrite DiskOf(NodeId node) =>
-        node == cluster.Now.Self ? OwnDisk
-        : _disks.TryGetValue(node, out var disk) && cluster.Now.Electorate!.Voters.Members.Contains(node) ? disk
-        : StoreWrite.Done;
-
     /// <summary>Takes a message from another voter. An empty one only asks whether this node could be a voter.</summary>
     public PeerReply Receive(NodeId from, ReadOnlyMemory<byte> bytes)
     {
         if (bytes.IsEmpty)
         {
-            return _voter is not null && !IsDiskRefusing ? PeerReply.Here.Instance : PeerReply.Overloaded.Instance;
+            return _voter is not null && !Disks.IsOwnRefusing ? PeerReply.Here.Instance : PeerReply.Overloaded.Instance;
         }
 
         var reader = new ByteReader(bytes);
@@ -173,21 +147,20 @@ internal sealed class ReplicatedLog(
         }
 
         // A voter that cannot lead would hand over again at once, perhaps back to the sender.
-        if (_voter is { } voter && (message is not LogMessage.TakeOver || rank.CanLead))
+        if (_voter is not null && (message is not LogMessage.TakeOver || rank.CanLead))
         {
-            Post(() => voter.Receive(from, message, Now));
+            Post(() => _voter!.Receive(from, message, _clock.Now));
         }
 
-        var disk = OwnDisk;
-        return disk == StoreWrite.Done ? PeerReply.Here.Instance : new PeerReply.OfLog((byte[])[(byte)disk]);
+        return Disks.Report();
     }
 
     /// <summary>Ends the wait for a voter that a call has not reached, if it refuses connections.</summary>
     public void NoteUnreached(NodeId node)
     {
-        if (_voter is { } voter && rank.IsRefusing(node))
+        if (_voter is not null && rank.IsRefusing(node))
         {
-            Post(() => voter.NoteUnreachable(node, Now));
+            Post(() => _voter!.NoteUnreachable(node, _clock.Now));
         }
     }
 
@@ -244,24 +217,25 @@ internal sealed class ReplicatedLog(
     private async Task RunVoterAsync()
     {
         var stored = await JudgeDiskAsync(await store.LoadAsync(Stopping), Stopping);
-        var voter = new LogVoter(cluster.Now.Self, cluster.Now.Electorate!, stored, Options, random, Now);
+        var voter = new LogVoter(cluster.Now.Self, cluster.Now.Electorate!, stored, Options, random, _clock.Now);
         using var alarm = time.CreateTimer(_ => Post(ForgetAlarm), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        using var keepAlive = new KeepAlive((to, bytes) => _ = CallAsync(to, new(bytes)), Options.Heartbeat, time);
-        _keepAlive = keepAlive;
+        using var links = new VoterLinks(cluster, peers, Disks, NoteUnreached, Options.Heartbeat, time);
+        _links = links;
         _alarmAt = null;
+        _starts++;
         _voter = voter;
         try
         {
             while (true)
             {
-                _busySince = time.GetTimestamp();
+                _clock.BeginWork();
                 var due = TakeTurn(voter);
-                SkipBusyTime();
+                _clock.SkipWork();
                 SetAlarm(alarm, voter, due);
                 await Wakeup.WaitAsync();
                 await SocketLoop.EndOfIteration; // so that all that has arrived shares one entry
                 Stopping.ThrowIfCancellationRequested();
-                SkipPause(time.GetElapsedTime(_alarmAt!.Value.Timestamp));
+                _clock.SkipSince(_alarmAt!.Value.Timestamp);
             }
         }
         finally
@@ -271,22 +245,6 @@ internal sealed class ReplicatedLog(
             _confirmable = null;
             EndTenure();
         }
-    }
-
-    // A loop that has been busy, or has overslept its alarm, may have unread messages. The others have not been silent for that time.
-    private void SkipPause(TimeSpan late)
-    {
-        if (late > Options.Heartbeat)
-        {
-            logger.LoopPaused(late.TotalSeconds);
-            _paused += late - Options.Stagger;
-        }
-    }
-
-    private void SkipBusyTime()
-    {
-        SkipPause(time.GetElapsedTime(_busySince));
-        _busySince = time.GetTimestamp();
     }
 
     private Deadline? TakeTurn(LogVoter voter)
@@ -301,9 +259,9 @@ internal sealed class ReplicatedLog(
                 CarryOutEffects(voter);
             }
 
-            SkipBusyTime(); // a replay may have taken long
+            _clock.SkipWork(); // a replay may have taken long
             voter.Rank = rank.Own;
-            voter.Advance(Now);
+            voter.Advance(_clock.Now);
             CarryOutEffects(voter);
             due = _tenure?.Work();
         }
@@ -311,7 +269,7 @@ internal sealed class ReplicatedLog(
         {
             // The leader's memory is in an unknown state, but the log is not. The next term begins from that.
             logger.LeaderFailed(problem);
-            voter.Resign(Now);
+            voter.Resign(_clock.Now);
             Wake();
         }
 
@@ -324,7 +282,7 @@ internal sealed class ReplicatedLog(
 
         if (voter.BeginWrite() is { } write)
         {
-            _writing = WriteAsync(voter, write);
+            _writing = WriteAsync(write, _starts);
         }
 
         return due;
@@ -336,7 +294,7 @@ internal sealed class ReplicatedLog(
         if (now.Topology != _topology)
         {
             _topology = now.Topology;
-            voter.Reconfigure(now.Electorate!, Now);
+            voter.Reconfigure(now.Electorate!, _clock.Now);
             CarryOutEffects(voter);
         }
     }
@@ -349,7 +307,7 @@ internal sealed class ReplicatedLog(
             switch (effect)
             {
                 case LogEffect.Send(var to, var message):
-                    Send(to, message);
+                    _links.Send(to, message);
                     break;
                 case LogEffect.Elected(var term):
                     if (cluster.Now.Topology.Members.Length > 1)
@@ -388,7 +346,7 @@ internal sealed class ReplicatedLog(
     {
         var tenure = _tenure;
         _tenure = null;
-        _keepAlive.Clear();
+        _links.EndHeartbeats();
         tenure?.End();
     }
 
@@ -409,7 +367,7 @@ internal sealed class ReplicatedLog(
     // An alarm that rings early only costs a turn, so it is moved only to an earlier time.
     private void SetAlarm(ITimer alarm, LogVoter voter, Deadline? tenureDue)
     {
-        var wait = voter.NextDeadline == Instant.Never ? MessageTimeout : TimeSpan.FromTicks(voter.NextDeadline.Ticks - Now.Ticks);
+        var wait = voter.NextDeadline == Instant.Never ? SleepMax : TimeSpan.FromTicks(voter.NextDeadline.Ticks - _clock.Now.Ticks);
         var due = Deadline.After(wait, time);
         if (tenureDue?.Timestamp < due.Timestamp)
         {
@@ -423,55 +381,13 @@ internal sealed class ReplicatedLog(
         }
     }
 
-    private void Send(NodeId to, LogMessage message)
-    {
-        var piece = (message as LogMessage.Append)?.Piece ?? (message as LogMessage.Fetched)?.Piece;
-        var bytes = new ArrayBufferWriter<byte>(LogCodec.SizeBound(piece));
-        new ByteWriter(bytes).Message(message);
-        if (message is LogMessage.Append && bytes.WrittenCount <= HeartbeatBytesMax)
-        {
-            _keepAlive.Note(to, bytes.WrittenMemory);
-        }
-
-        // Only an answer that stays away shows that a connection is dead, so some messages ask for one.
-        var isOneWay = _askAt.TryGetValue(to, out var askAt) && !askAt.HasPassed(time);
-        if (!isOneWay)
-        {
-            _askAt[to] = Deadline.After(Options.Heartbeat / 2, time);
-        }
-
-        _ = CallAsync(to, new PeerRequest.ToVoter(bytes.WrittenMemory) { IsOneWay = isOneWay });
-    }
-
-    private async Unawaited CallAsync(NodeId to, PeerRequest.ToVoter request)
-    {
-        var reply = await peers.CallAsync(to, cluster.Now.Epoch, request, Deadline.After(MessageTimeout, time), CancellationToken.None);
-        if (reply is PeerReply.Unreachable)
-        {
-            NoteUnreached(to);
-        }
-        else if (reply is PeerReply.OfLog({ Span: [var disk] }))
-        {
-            NoteDisk(to, (StoreWrite)disk);
-        }
-        else if (reply is PeerReply.Here && !request.IsOneWay)
-        {
-            ImmutableInterlocked.TryRemove(ref _disks, to, out _);
-        }
-    }
-
-    private void NoteDisk(NodeId voter, StoreWrite disk) => ImmutableInterlocked.Update(ref _disks, disks => disks.SetItem(voter, disk));
-
-    private Readiness ReadinessByDisk(NodeId voter) =>
-        DiskOf(voter) is StoreWrite.ReadOnly or StoreWrite.Failed ? Readiness.Unable : Readiness.Ready;
-
     private async Unawaited WakeAfterAsync(Task task)
     {
         await Task.WhenAny(task);
         Wake();
     }
 
-    private async Task WriteAsync(LogVoter voter, LogWrite write)
+    private async Task WriteAsync(LogWrite write, int start)
     {
         var isSynced = false;
         try
@@ -483,13 +399,19 @@ internal sealed class ReplicatedLog(
             logger.WriteLacksMemory(problem);
         }
 
-        IsDiskRefusing = !isSynced;
+        Disks.IsOwnRefusing = !isSynced;
         if (!isSynced)
         {
             await Task.Delay(AfterFailedWrite, time);
         }
 
-        Post(() => voter.EndWrite(isSynced, Now));
+        Post(() =>
+        {
+            if (start == _starts)
+            {
+                _voter!.EndWrite(isSynced, _clock.Now);
+            }
+        });
     }
 
     /// <summary>The awaiter of <see cref="Turn"/>. After the node has stopped it never goes on.</summary>

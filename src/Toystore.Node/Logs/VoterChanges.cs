@@ -54,7 +54,7 @@ internal sealed class VoterChanges(
         _nextTry = Deadline.After(_handOvers < PromptHandOvers ? BetweenTries : BetweenLateTries, time);
 
         // Without enough disks no other voter could be elected, and this one still serves reads.
-        if (!log.LacksDisks && rank.Successors().ToList() is { Count: > 0 } successors)
+        if (!log.Disks.AreTooFew && rank.Successors().ToList() is { Count: > 0 } successors)
         {
             log.HandOver(successors[_handOvers++ % successors.Count]);
         }

@@ -179,7 +179,7 @@ internal sealed class EntryWriter(ReplicatedLog log, Backlog backlog)
     public void RunConfirmed()
     {
         RunReached();
-        IsStuck = CommittedBefore > 0 && log.LacksDisks;
+        IsStuck = CommittedBefore > 0 && log.Disks.AreTooFew;
     }
 
     private void Append()

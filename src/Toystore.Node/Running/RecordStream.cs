@@ -57,7 +57,7 @@ internal sealed class RecordStream(
     public long Passed { get; private set; }
 
     /// <summary>True if the owner's disk has only its reserve left.</summary>
-    public bool IsFull => _hasSaidFull || log.DiskOf(owner) == StoreWrite.Full;
+    public bool IsFull => _hasSaidFull || log.Disks.StateOf(owner) == StoreWrite.Full;
 
     /// <summary>True if the owner stores what it is sent.</summary>
     public bool IsWorking =>

@@ -185,7 +185,7 @@ internal sealed class Runner(
         bool hasChanged;
         if (entries.IsStuck && (operation.IsWrite || operation.Try is not null || RecordCommands.ChangesLog(operation)))
         {
-            var advice = log.DiskProblem ?? "See `toystore status`.";
+            var advice = log.Disks.OwnProblem ?? "See `toystore status`.";
             reply = Errors.Of(ErrorCause.ReadOnly, $"Too few voting nodes have a disk that takes writes; nothing was done. {advice}");
             hasChanged = false;
         }
