@@ -3,8 +3,8 @@ using System.CommandLine;
 namespace Toystore.Benchmarks.Programs;
 
 /// <summary>
-/// The rates of this build, in turn with other builds and Redis: real programs and pipelines, with <c>fsync</c>,
-/// through a node that does not lead. Needs Node.js for BullMQ.
+/// The rates of this build, in turn with other builds and Redis: real programs, pipelines, large values and a single caller, with
+/// <c>fsync</c>, through a node that does not lead. Needs Node.js for BullMQ.
 /// </summary>
 /// <remarks>
 /// Each run starts its own servers and warms them up. A cluster goes on writing and purging after its load has ended, and would slow down
@@ -23,6 +23,8 @@ internal static class LogGates
     private static readonly string[] Set = ["SET", $"key:{Any}", Value];
     private static readonly Length OfProgram = new(WarmUpSeconds: 60, Seconds: 300, Rounds: 1);
     private static readonly Length OfPipeline = new(WarmUpSeconds: 15, Seconds: 15, Rounds: 3);
+    private static readonly StringLoad Large = new(Callers: 16, Keys: 2_000, ValueBytes: 100_000);
+    private static readonly StringLoad Alone = new(Callers: 1, Keys, ValueBytes: Value.Length);
 
     private static readonly Load[] Loads =
     [
@@ -38,6 +40,10 @@ internal static class LogGates
         ),
         new("GET", OfPipeline, Pipelined(["GET", $"key:{Any}"], WrittenKeys)),
         new("SET-new", OfPipeline, Pipelined(Set, NewKeys)),
+        new("SET-large", OfPipeline, Large.WriteAsync),
+        new("GET-large", OfPipeline, Large.ReadAsync),
+        new("SET-alone", OfPipeline, Alone.WriteAsync),
+        new("GET-alone", OfPipeline, Alone.ReadAsync),
     ];
 
     // Runs a load at a port until it is cancelled, and reports what it has done.
@@ -95,7 +101,7 @@ internal static class LogGates
         static Option<int?> Override(string name, string description, Func<Length, int> usual) =>
             new Option<int?>(name)
             {
-                Description = $"{description}: {usual(OfProgram)} for programs, and {usual(OfPipeline)} for pipelines.",
+                Description = $"{description}: {usual(OfProgram)} for programs, and {usual(OfPipeline)} for the others.",
             }.AtLeastOne();
     }
 

@@ -34,7 +34,7 @@ internal sealed class Ways(
     ShareWriter shares,
     ReadCoordinator reads,
     QuorumReader reader,
-    Replica replica,
+    OwnCopies own,
     QuorumWriteCallServices writeCalls,
     TopologyLearner learner,
     OutsideVersions outside,
@@ -118,6 +118,8 @@ internal sealed class Ways(
     public async ValueTask<ReadOnlyMemory<byte>> GetAsync(ReadOnlyMemory<byte> keys, Deadline deadline) =>
         (await log.RunAsync(RecordCommands.Values(keys), deadline) as Reply.Bulk)?.Bytes ?? default;
 
+    public ValueTask<Container?> TryReadCopyAsync(Key key, ulong digest, Deadline deadline) => own.TryReadAsync(key, digest, deadline);
+
     public async ValueTask<Container?> ReadLoggedAsync(Key key, Deadline deadline) =>
         await log.RunAsync(RecordCommands.Read(key, log.Stamp, seen: null), deadline) is Reply.Bulk(var bytes)
             ? RecordCommands.ContainerOf(bytes)
@@ -180,15 +182,6 @@ internal sealed class Ways(
             Reply.Error error => new ListOutcome.Unavailable(error.Detail) { IsTransient = true },
             _ => null,
         };
-
-    // Returns null if this node's copy has other versions, or its disk is slow.
-    private async ValueTask<Container?> TryReadCopyAsync(Key key, ulong digest, Deadline deadline)
-    {
-        var reading = replica.ReadRecordAsync(key, CancellationToken.None).AsTask();
-        var hasEnded =
-            reading.IsCompleted || await Alarm.EndsBeforeAsync(reading, Deadline.After(deadline.Remaining(time) / 4, time), wheel);
-        return hasEnded && await reading is { Trouble: RecordTrouble.None, Container: var copy } && copy.Digest == digest ? copy : null;
-    }
 
     // If this node's links to some owners are cut or hang, another owner may reach them. The log then has all that they have acknowledged.
     private async ValueTask<(QuorumReading Reading, bool HasQuorum)> ReadQuorumAsync(

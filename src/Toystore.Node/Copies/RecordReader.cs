@@ -143,6 +143,27 @@ internal sealed class RecordReader(IStore store, SlotFloors floors, CurrentClust
         return held is { Unknowing: false } known ? known.Container : null;
     }
 
+    /// <summary>
+    /// Returns the container of a large record without its values, if that is in memory, and this node knows all of it; null otherwise.
+    /// <paramref name="bodyBytes"/>: the length of the values, with four bytes more for each.
+    /// </summary>
+    [SkipLocalsInit]
+    public Container? PeekLarge(in StoreKey place, out int bodyBytes)
+    {
+        bodyBytes = 0;
+        Span<byte> record = stackalloc byte[PeekBytesMax];
+        if (NeedsWholeRead(place) || !store.TryPeek(place, record, out var length))
+        {
+            return null;
+        }
+
+        var head = record[..length];
+        bodyBytes = LargeRecord.MissingLengthOf(head);
+        return bodyBytes > 0 && RecordFormat.TryDecodeWithoutValues(place, head, out var found, out var flags) && flags == RecordFlags.None
+            ? found
+            : null;
+    }
+
     /// <summary>Reads a key as <see cref="ReadAsync"/> does, but the values may come without their bytes.</summary>
     public ValueTask<HeldContainer> ReadWithoutValuesAsync(Key key, CancellationToken cancellationToken)
     {

@@ -31,6 +31,9 @@ internal sealed partial class Replica
     /// <inheritdoc cref="RecordReader.PeekKnown"/>
     public Container? PeekKnown(in StoreKey place) => _reader.PeekKnown(place);
 
+    /// <inheritdoc cref="RecordReader.PeekLarge"/>
+    public Container? PeekLarge(in StoreKey place, out int bodyBytes) => _reader.PeekLarge(place, out bodyBytes);
+
     /// <inheritdoc cref="RecordReader.ReadWithoutValuesAsync"/>
     public ValueTask<HeldContainer> ReadWithoutValuesAsync(Key key, CancellationToken cancellationToken) =>
         _reader.ReadWithoutValuesAsync(key, cancellationToken);

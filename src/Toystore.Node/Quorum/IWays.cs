@@ -23,6 +23,9 @@ internal interface IWays
     /// <summary>Returns the leader's reply to <see cref="GatheredGets"/>; empty if there is none in time.</summary>
     ValueTask<ReadOnlyMemory<byte>> GetAsync(ReadOnlyMemory<byte> keys, Deadline deadline);
 
+    /// <summary>Returns this node's copy of a key; null if it has another digest, or the disk is slow.</summary>
+    ValueTask<Container?> TryReadCopyAsync(Key key, ulong digest, Deadline deadline);
+
     /// <summary>Returns the log's container of a key; null if there is no answer in time.</summary>
     ValueTask<Container?> ReadLoggedAsync(Key key, Deadline deadline);
 

@@ -18,17 +18,19 @@ internal sealed class GetRunner(CurrentCluster cluster, HotKeys keys, KeyLoader 
     private readonly ArrayBufferWriter<byte> _reply = new();
     private readonly byte[] _record = new byte[RecordFormat.SmallBytesMax];
     private readonly List<Key> _keys = [];
+    private int _namedBytes; // of the values for which the reply has a digest
 
     /// <summary>Returns the reply; null if it has to wait for loads. A batch that is alone leaves such keys unread instead.</summary>
     public Reply? Run(ReadOnlyMemory<byte> request, UnixTime now, Batch batch)
     {
         ReadKeys(request);
         _reply.ResetWrittenCount();
+        _namedBytes = 0;
         var to = new ByteWriter(_reply);
         var isLoading = false;
         foreach (var key in _keys)
         {
-            if (_reply.WrittenCount >= GatheredGets.ReplyBytesMax || cluster.Now.IsLocal(key.Span))
+            if (_reply.WrittenCount + _namedBytes >= GatheredGets.ReplyBytesMax || cluster.Now.IsLocal(key.Span))
             {
                 to.Count(GatheredGets.Unread);
                 continue;
@@ -42,6 +44,11 @@ internal sealed class GetRunner(CurrentCluster cluster, HotKeys keys, KeyLoader 
                 continue;
             }
 
+            if (hot is null && own.PeekLarge(slot, key, keys.NeededIn(slot), out var bytes) is { } head && TryName(to, head, bytes, now))
+            {
+                continue;
+            }
+
             // Reading does not keep a key in memory if the copy will do.
             if (hot is not { HasRecord: true } || !own.Has(slot))
             {
@@ -52,7 +59,11 @@ internal sealed class GetRunner(CurrentCluster cluster, HotKeys keys, KeyLoader 
             {
                 batch.NeedsCommit |= !keys.IsCommitted(hot);
                 var value = Presentation.OneValue(hot.Record, now);
-                Write(to, value.GetValueOrDefault().Bytes.Span, isThere: value is not null);
+                var shown = value.GetValueOrDefault().Bytes.Span;
+                if (!(keys.IsDelivered(hot) && TryName(to, hot.Record, shown.Length, now)))
+                {
+                    Write(to, shown, isThere: value is not null);
+                }
             }
             else
             {
@@ -63,6 +74,24 @@ internal sealed class GetRunner(CurrentCluster cluster, HotKeys keys, KeyLoader 
 
         _keys.Clear();
         return isLoading && !batch.IsAlone ? null : new Reply.Bulk(_reply.WrittenSpan.ToArray());
+    }
+
+    // Writes the digest of a record that the sender can read from its own copy, if a GET shows its only version.
+    private bool TryName(ByteWriter to, Container record, int valueBytes, UnixTime now)
+    {
+        if (
+            valueBytes is <= GatheredGets.ValueBytesMax or > GatheredGets.NamedBytesMax
+            || record.Siblings is not [{ Kind: ValueKind.Bytes }]
+            || Presentation.OneValue(record, now) is null
+        )
+        {
+            return false;
+        }
+
+        to.Count(GatheredGets.Named);
+        to.U64(record.Digest);
+        _namedBytes += valueBytes;
+        return true;
     }
 
     private static void Write(ByteWriter to, ReadOnlySpan<byte> value, bool isThere)

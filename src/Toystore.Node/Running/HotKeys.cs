@@ -68,6 +68,9 @@ internal sealed class HotKeys(
     /// <summary>True if all effects of a key are committed.</summary>
     public bool IsCommitted(HotKey hot) => hot.Index < entries.CommittedBefore;
 
+    /// <summary>True if an owner has stored all effects of a key.</summary>
+    public bool IsDelivered(HotKey hot) => hot.Number <= behind.Delivered[hot.Slot];
+
     /// <summary>True if a key has an effect that is not committed, while the log <see cref="EntryWriter.IsStuck"/>.</summary>
     public bool IsInDoubt(HotKey hot) => entries.IsStuck && !IsCommitted(hot);
 
@@ -182,7 +185,7 @@ internal sealed class HotKeys(
                 : now.Owns(hot.Slot) ? Rest
                 : RestWithoutCopy;
             var isBusy = hot.State is HotKeyState.Loading or HotKeyState.Lent || time.GetElapsedTime(hot.UsedAt, Timestamp) < rest;
-            if (isBusy || hot.Number > behind.Delivered[hot.Slot])
+            if (isBusy || !IsDelivered(hot))
             {
                 _byAge.Enqueue(hot);
             }

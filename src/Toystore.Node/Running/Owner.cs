@@ -86,10 +86,20 @@ internal sealed class Owner(
         var losses = positions.Losses;
         return IsAt(slot, needed)
             && replica.TryReadLastValue(new StoreKey(StoreArea.Data, slot, key), now, buffer, out value, out _)
-            && outside.IsClear(slot)
-            && losses == positions.Losses
-            && cluster.Now.Whole.Owns(slot);
+            && MatchesLog(slot, losses);
     }
+
+    /// <summary>Returns a large record without its values, on the same conditions; otherwise null.</summary>
+    public Container? PeekLarge(Slot slot, Key key, long needed, out int bodyBytes)
+    {
+        bodyBytes = 0;
+        var losses = positions.Losses;
+        var head = IsAt(slot, needed) ? replica.PeekLarge(new StoreKey(StoreArea.Data, slot, key), out bodyBytes) : null;
+        return MatchesLog(slot, losses) ? head : null;
+    }
+
+    // True if a copy that was just read has nothing that the log lacks, and nothing was lost or given away meanwhile.
+    private bool MatchesLog(Slot slot, int losses) => outside.IsClear(slot) && losses == positions.Losses && cluster.Now.Whole.Owns(slot);
 
     private bool IsAt(Slot slot, long needed) => positions[slot] >= needed && cluster.Now.Whole.Owns(slot) && replica.Known!.Knows(slot);
 

@@ -97,13 +97,20 @@ internal sealed class OwnerCalls(
         return (copies, failure);
     }
 
-    /// <summary>Asks one owner for the keys of some slots that have the same owners. Returns null if it does not answer.</summary>
+    /// <summary>Asks one owner for the keys of some slots that have the same owners. Returns null if that fails.</summary>
     public async Task<IReadOnlyList<uint[]?>?> ReadNamesAsync(List<WantedSlot> slots)
     {
         var now = cluster.Now.Whole;
         var owner = now.Ring.AllOwners(slots[0].Slot).ToArray().MinBy(each => RankOf(now, each));
-        var answer = await AskAsync(owner, new OwnerRequest.ReadNames(slots), Deadline.After(limits.Timeout, time));
-        return answer is OwnerAnswer.Names(var each) && each.Count == slots.Count ? each : null;
+        try
+        {
+            var answer = await AskAsync(owner, new OwnerRequest.ReadNames(slots), Deadline.After(limits.Timeout, time));
+            return answer is OwnerAnswer.Names(var each) && each.Count == slots.Count ? each : null;
+        }
+        catch (OutOfMemoryException)
+        {
+            return null;
+        }
     }
 
     /// <summary>Reads all element records of a collection. Returns the error if that fails; otherwise null.</summary>

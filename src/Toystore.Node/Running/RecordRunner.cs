@@ -19,6 +19,7 @@ internal sealed class RecordRunner(
     GetRunner gets,
     ConditionalWrites writes,
     Backlog backlog,
+    EntryWriter entries,
     WriteBehind behind,
     Stamp stamp,
     LongRuns longRuns,
@@ -26,6 +27,10 @@ internal sealed class RecordRunner(
 )
 {
     private static readonly Reply Malformed = new Reply.Error("ERR The request of another node cannot be read; nothing was done.");
+    private static readonly Reply NotLogged = Errors.Of(
+        ErrorCause.ReadOnly,
+        "The key has a write that the log cannot take, since too few voting nodes have a disk that takes writes. See `toystore status`."
+    );
 
     /// <summary>Runs an operation while no key is open. Returns null if it has to wait.</summary>
     public Reply? Run(Batch batch, int index)
@@ -75,11 +80,17 @@ internal sealed class RecordRunner(
                 return Reply.Of(stamp.Value);
             }
 
+            // The other reads of its batch would wait for a commit that cannot come.
+            if (entries.IsStuck)
+            {
+                return NotLogged;
+            }
+
             Merge(key, seen);
         }
 
         batch.NeedsCommit |= !keys.IsCommitted(hot);
-        var isStoredAndLarge = hot.Bytes > GatheredGets.ValueBytesMax && hot.Number <= behind.Delivered[hot.Slot];
+        var isStoredAndLarge = hot.Bytes > GatheredGets.ValueBytesMax && keys.IsDelivered(hot);
         return isStoredAndLarge && RecordCommands.IsOfOwner(request)
             ? new Reply.Array([Reply.Of((long)hot.Record.Digest)])
             : new Reply.Bulk(RecordCommands.BytesOf(hot.Record));

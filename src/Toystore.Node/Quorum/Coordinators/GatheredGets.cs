@@ -10,7 +10,7 @@ namespace Toystore.Node.Quorum;
 
 /// <summary>
 /// <c>GET</c>s that go to the log's leader as one operation, since an operation for each would cost ten times as much. The request is their
-/// keys. The reply has, for each, a count and then a value's bytes.
+/// keys. The reply has, for each, a count and then a value's bytes, or a digest.
 /// </summary>
 /// <remarks>
 /// During an iteration of a <see cref="SocketLoop"/>, the operation stays open until all sockets have been read. So fifty clients with one
@@ -24,13 +24,19 @@ internal sealed class GatheredGets(IWays ways, Deadline deadline)
     /// <summary>The count for a key without a value.</summary>
     public const int Absent = 1;
 
+    /// <summary>The count before the digest of a record with one large value, which this node takes from its own copy if it can.</summary>
+    public const int Named = 2;
+
     /// <summary>The count for an empty value. That of any other is higher by its length.</summary>
-    public const int Empty = 2;
+    public const int Empty = 3;
 
     /// <summary>The size of the largest value in a reply, in bytes.</summary>
     public const int ValueBytesMax = 32 << 10;
 
-    /// <summary>The size of a reply, in bytes, from which its remaining keys stay unread.</summary>
+    /// <summary>The size of the largest value that is <see cref="Named"/>, in bytes. A larger one has to wait for free memory.</summary>
+    public const int NamedBytesMax = 256 << 10;
+
+    /// <summary>The size of a reply and its named values, in bytes, from which its remaining keys stay unread.</summary>
     public const int ReplyBytesMax = 1 << 20;
 
     private const int EnoughKeys = 224; // no further connection joins so many
@@ -107,7 +113,13 @@ internal sealed class GatheredGets(IWays ways, Deadline deadline)
 
         try
         {
-            _results = ResultsOf(await ways.GetAsync(_keys.WrittenMemory, deadline));
+            var results = ResultsOf(await ways.GetAsync(_keys.WrittenMemory, deadline));
+            if (results is not null && Array.Exists(results, static result => result.Count == Named))
+            {
+                await ReadNamedAsync(results);
+            }
+
+            _results = results;
         }
         catch (Exception problem)
         {
@@ -118,16 +130,29 @@ internal sealed class GatheredGets(IWays ways, Deadline deadline)
         _ended.SetResult();
     }
 
-    private (int, ReadOnlyMemory<byte>)[]? ResultsOf(ReadOnlyMemory<byte> reply)
+    private (int Count, ReadOnlyMemory<byte> Value)[]? ResultsOf(ReadOnlyMemory<byte> reply)
     {
         var from = new ByteReader(reply);
         var results = new (int, ReadOnlyMemory<byte>)[Count];
         for (var place = 0; place < results.Length && !from.HasFailed; place++)
         {
             var count = from.Number(limit: Empty + ValueBytesMax + 1);
-            results[place] = (count, from.Memory(Math.Max(0, count - Empty)));
+            results[place] = (count, from.Memory(count == Named ? sizeof(ulong) : Math.Max(0, count - Empty)));
         }
 
         return from.IsWhole ? results : null;
+    }
+
+    // Replaces each digest by its value. A key stays unread if this node's copy has another version.
+    private Task ReadNamedAsync((int Count, ReadOnlyMemory<byte> Value)[] results)
+    {
+        var named = KeysIn(_keys.WrittenMemory).Index().Where(each => results[each.Index].Count == Named).ToList();
+        return Task.WhenAll(named.Select(each => ReadAsync(each.Index, each.Item)));
+
+        async Task ReadAsync(int place, Key key)
+        {
+            var copy = await ways.TryReadCopyAsync(key, new ByteReader(results[place].Value).U64(), deadline);
+            results[place] = copy is { Siblings: [{ Value: var value }] } ? (Empty + value.Length, value) : (Unread, default);
+        }
     }
 }

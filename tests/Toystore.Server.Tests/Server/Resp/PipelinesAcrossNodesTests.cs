@@ -32,7 +32,7 @@ public sealed class PipelinesAcrossNodesTests : IAsyncLifetime
 
     [Theory]
     [InlineData(1, 0)]
-    [InlineData(GatheredGets.ValueBytesMax + 1, 0)] // the flag is read by itself
+    [InlineData(GatheredGets.ValueBytesMax + 1, 0)] // the flag is read by itself, or from the node's own copy
     [InlineData(1, PipelinedGets.CountMax)] // flag and data are not gathered together
     public async Task The_SETs_and_the_GETs_of_a_pipeline_keep_their_order(int flagBytes, int getsBetween)
     {

@@ -1,4 +1,6 @@
+using Toystore.Commands;
 using Toystore.Node.Peers;
+using Toystore.Node.Running;
 using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
@@ -93,6 +95,29 @@ public sealed class BadDiskTests
             SetDisk(cluster, StoreWrite.Done, 0, 1, 2);
             await cluster.PassAsync(UntilReported);
             Assert.Equal("[1 2]", await cluster.AskAsync(1, "mget kept open"));
+        });
+
+    [Fact]
+    public void While_no_entry_is_committed_a_read_that_brings_a_new_version_holds_up_no_other_read() =>
+        LogWorld.Run(async cluster =>
+        {
+            await cluster.PutAsync(1, "donor", "v");
+            var outside = await cluster.CopyAsync(1, "donor");
+            SetDisk(cluster, StoreWrite.ReadOnly, 1, 2);
+            await cluster.PassAsync(UntilReported);
+            var stamp = Assert.IsType<Reply.Integer>(await cluster.RunAtLeaderAsync(RecordCommands.Read("k", stamp: 0, outside))).Value;
+
+            var reading = cluster.TryAsync(
+                cluster.NewTry(),
+                RecordCommands.Read("k", stamp, outside),
+                RecordCommands.Read("other", stamp, null)
+            );
+            await cluster.PassAsync(10);
+
+            Assert.True(reading.IsCompleted);
+            var replies = Assert.IsType<BatchAnswer.Ran>(await reading).Replies;
+            Assert.Equal(ErrorCause.ReadOnly, Assert.IsType<Reply.Error>(replies[0]).Cause);
+            Assert.IsType<Reply.Bulk>(replies[1]);
         });
 
     [Theory]

@@ -11,6 +11,7 @@ public sealed class LogCostTests
 {
     // One batch to the leader, and to each of two followers an entry or a question, and its answer.
     private const int MessagesOfTurn = 5;
+    private const int Unread = -1; // in the place of a value's length
 
     [Theory]
     [InlineData("incr n")]
@@ -78,6 +79,19 @@ public sealed class LogCostTests
         });
 
     [Fact]
+    public void An_owner_whose_reads_hang_waits_for_its_own_copy_only_once() =>
+        LogWorld.Run(async cluster =>
+        {
+            var value = new string('x', 100_000);
+            await cluster.PutAsync(0, "new:k", value);
+            await cluster.PassAsync(LogWorld.Settling);
+            cluster.Nodes[1].Store.HoldReads();
+
+            Assert.Equal(value, await cluster.ReadAsync(1, "new:k"));
+            Assert.Equal((value, 0), await cluster.TimeAsync(() => cluster.ReadAsync(1, "new:k")));
+        });
+
+    [Fact]
     public void A_pipeline_of_a_hundred_commands_costs_two_turns() =>
         LogWorld.Run(async cluster =>
         {
@@ -90,21 +104,44 @@ public sealed class LogCostTests
         });
 
     [Fact]
-    public void The_gets_of_a_batch_cost_one_call_and_leave_large_values_and_collections_to_operations_of_their_own() =>
+    public void The_gets_of_a_batch_cost_one_call_and_leave_the_largest_values_and_collections_to_operations_of_their_own() =>
         LogWorld.Run(async cluster =>
         {
-            await cluster.AskAsync(1, $"mset stored 1 large {new string('x', GatheredGets.ValueBytesMax + 1)}");
+            var large = new string('x', GatheredGets.ValueBytesMax + 1);
+            await cluster.AskAsync(1, $"mset stored 1 large {large} largest {new string('x', GatheredGets.NamedBytesMax + 1)}");
             await cluster.AskAsync(1, "sadd set member");
             await cluster.PassAsync(LogWorld.Settling);
             await cluster.AskAsync(1, "set logged 22");
-            var gets = cluster.Nodes[1].Engine.OpenGets()!;
-            string[] keys = ["stored", "logged", "absent", "large", "set"];
-            Array.ForEach(keys, key => gets.Add(key));
+            var gets = Gather(cluster, "stored", "logged", "absent", "large", "largest", "set");
             Assert.Equal((1, 0), await CostAsync(cluster, gets.RunAsync));
-            Assert.Equal(
-                [1, 2, null, -1, -1],
-                Enumerable.Range(0, keys.Length).Select(place => gets.TryValueOf(place, out var value) ? value?.Length : -1)
-            );
+            Assert.Equal([1, 2, null, large.Length, Unread, Unread], LengthsIn(gets));
+        });
+
+    [Fact]
+    public void Gathered_gets_leave_a_large_value_unread_if_the_copy_of_their_node_has_another_version() =>
+        LogWorld.Run(async cluster =>
+        {
+            await cluster.AskAsync(0, $"set large {new string('1', 100_000)}");
+            await cluster.PassAsync(LogWorld.Settling);
+            cluster.Refuse(static (request, to) => to == 1 && request is not (PeerRequest.ToVoter or PeerRequest.RunBatch));
+            await cluster.AskAsync(0, $"set large {new string('2', 100_000)}");
+            await cluster.PassAsync(1500);
+
+            var gets = Gather(cluster, "large");
+            await gets.RunAsync();
+            Assert.Equal([Unread], LengthsIn(gets));
+        });
+
+    [Fact]
+    public void Gathered_gets_read_no_further_large_value_once_they_have_a_mebibyte() =>
+        LogWorld.Run(async cluster =>
+        {
+            await cluster.AskAsync(0, $"set large {new string('x', 200_000)}");
+            await cluster.PassAsync(LogWorld.Settling);
+
+            var gets = Gather(cluster, [.. Enumerable.Repeat("large", 8)]);
+            await gets.RunAsync();
+            Assert.Equal([.. Enumerable.Repeat<int?>(200_000, 6), Unread, Unread], LengthsIn(gets));
         });
 
     // With the simulated network and disks of all three nodes. The limits are 10% above the highest measurement.
@@ -132,6 +169,16 @@ public sealed class LogCostTests
 
             Assert.InRange(each, 0, bytesMax);
         });
+
+    private static GatheredGets Gather(TestCluster cluster, params string[] keys)
+    {
+        var gets = cluster.Nodes[1].Engine.OpenGets()!;
+        Array.ForEach(keys, key => gets.Add(key));
+        return gets;
+    }
+
+    private static IEnumerable<int?> LengthsIn(GatheredGets gets) =>
+        Enumerable.Range(0, gets.Count).Select(place => gets.TryValueOf(place, out var value) ? value?.Length : Unread);
 
     private static async Task<(int Messages, int Syncs)> CostAsync(TestCluster cluster, Func<Task> work)
     {
