@@ -80,6 +80,36 @@ public sealed class FloorRoundsTests
     }
 
     [Fact]
+    public void With_a_log_a_copy_that_was_delivered_between_two_rounds_delays_the_ticket_by_a_round()
+    {
+        var pack = PackWithLog();
+        pack.SetClocks(100);
+        pack.Ask(1);
+        pack.Ask(1);
+        pack[2].Held = new SlotSet([Slot]);
+        pack.Ask(0);
+        pack[2].Held = new SlotSet();
+
+        pack.Ask(0);
+        Assert.Equal(Nothing, pack[0].Rounds.TicketOf(Slot));
+        pack.Ask(0);
+        Assert.Equal(FloorPack.At(90), pack[0].Rounds.TicketOf(Slot));
+    }
+
+    [Fact]
+    public void With_a_log_a_ticket_is_the_lowest_mark_of_both_rounds()
+    {
+        var pack = PackWithLog();
+        pack.SetClocks(100);
+        pack.Ask(0);
+        pack.SetClocks(200);
+        pack.Ask(0);
+
+        pack.Ask(0);
+        Assert.Equal((FloorPack.At(190), FloorPack.At(90)), (pack[0].Mark, pack[0].Rounds.TicketOf(Slot)));
+    }
+
+    [Fact]
     public void A_copy_that_was_dropped_between_two_rounds_voids_them_and_not_the_next()
     {
         var pack = new FloorPack();
@@ -322,5 +352,11 @@ public sealed class FloorRoundsTests
         pack[0].Floors[Slot] = FloorPack.At(90);
         Assert.Equal(Nothing, terms.Tickets[Slot]);
         Assert.Equal(Nothing, terms.Floors[Slot]);
+    }
+
+    private static FloorPack PackWithLog()
+    {
+        var topology = Clusters.Topology(Clusters.Of(3)).FoundedAt(ClusterLevel.Newest);
+        return new FloorPack(topology.With(VoterChoice.First(topology)));
     }
 }

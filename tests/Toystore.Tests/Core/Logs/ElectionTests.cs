@@ -31,6 +31,19 @@ public sealed class ElectionTests
         Assert.True(voter.BeginWrite()?.IsLost);
     }
 
+    [Fact]
+    public void A_restarted_voter_asks_the_voters_of_a_new_generation_for_their_terms_too()
+    {
+        NodeId[] nodes = [new(1), new(2), new(3), new(4)];
+        var first = new Electorate(1, VoterGroup.MajorityOf(nodes[0], nodes[1], nodes[2]));
+        var voter = new LogVoter(nodes[0], first, LogWrite.New with { Term = new Term(1, 5, 1) }, new LogOptions(), new Random(1), default);
+        voter.Effects.Clear();
+
+        voter.Reconfigure(new Electorate(2, VoterGroup.MajorityOf(nodes[0], nodes[1], nodes[3])), default);
+
+        Assert.Contains(voter.Effects, effect => effect is LogEffect.Send(var to, LogMessage.Poll) && to == nodes[3]);
+    }
+
     [Theory]
     [InlineData(3)]
     [InlineData(5)]

@@ -1,6 +1,8 @@
 using Toystore.Core;
+using Toystore.Core.Bytes;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Running;
 using Toystore.Node.Runtime;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
@@ -21,6 +23,27 @@ public sealed class FailoverTests
             cluster.Link(4, 0).FailNextBatch(passage);
 
             Assert.Equal(["a", "[b c]"], [await cluster.AskAsync(4, "lpop list"), await cluster.AskAsync(4, "lrange list 0 -1")]);
+        });
+
+    [Fact]
+    public void A_batch_with_an_open_try_goes_on_naming_the_length_of_the_log_before_it() => LogWorld.Run(LogWorld.Five, async cluster =>
+        {
+            await cluster.AskAsync(4, "incr n");
+            var named = new List<long>();
+            cluster.Link(4, 0).Rule = request =>
+            {
+                if (request is not PeerRequest.RunBatch(var bytes) || request.Operations() == 0)
+                {
+                    return Passage.Deliver;
+                }
+
+                var from = new ByteReader(bytes[1..]);
+                named.Add(BatchTry.Read(ref from).Known);
+                return named.Count == 1 ? Passage.BreakAfter : Passage.Deliver;
+            };
+
+            Assert.Equal("2", await cluster.AskAsync(4, "incr n"));
+            Assert.Equal([named[0], named[0]], named);
         });
 
     [Fact]

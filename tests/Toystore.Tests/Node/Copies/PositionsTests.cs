@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Node.Copies;
 using Toystore.Tests.Node.Worlds;
@@ -55,6 +56,51 @@ public sealed class PositionsTests
             await cluster.PassAsync(3 * LogWorld.Settling);
             Assert.Equal(9, positions[Some]);
             cluster.Nodes[1].Log.Collector.Clear();
+        });
+
+    [Fact]
+    public void An_owner_gives_up_no_records_while_another_owner_cannot_be_asked() =>
+        LogWorld.Run(static async cluster =>
+        {
+            cluster.Crash(2);
+            var positions = cluster.Nodes[1].Engine.Positions!;
+            positions.NoteCuts(SlotNumbers.Of(static slot => slot == Some ? 9 : 0));
+
+            await cluster.PassAsync(3 * LogWorld.Settling);
+            Assert.Equal(0, positions[Some]);
+        });
+
+    [Theory]
+    [InlineData(false, 7)]
+    [InlineData(true, 0)]
+    public void An_exchange_gives_the_other_sides_position_unless_something_was_lost_meanwhile(bool hasLoss, long position) =>
+        Run(positions =>
+        {
+            var slots = new SlotSet([Some]);
+            var terms = new ExchangeTerms(default, ProcessSet.None, slots, new SlotReadings(), new SlotReadings(), slots);
+            var mine = positions.AddTo(terms);
+            positions.Lose(hasLoss ? slots : new SlotSet());
+
+            positions.NoteMerged(mine, terms with { Positions = SlotNumbers.Of(static _ => 7) }, slots);
+            Assert.Equal(position, positions[Some]);
+        });
+
+    [Fact]
+    public void A_damaged_record_ends_the_position_of_its_slot() =>
+        LogWorld.Run(static async cluster =>
+        {
+            await cluster.PutAsync(0, "new:k", "v");
+            await cluster.PassAsync(LogWorld.Settling);
+            var node = cluster.Nodes[1];
+            var slot = Slot.Of((Key)"new:k");
+            Assert.Equal(1, node.Engine.Positions![slot]);
+            cluster.Isolate(1);
+
+            await node.Store.CorruptAsync("new:k");
+            await cluster.ReadAsync(1, "new:k", r: 1);
+
+            Assert.Equal(0, node.Engine.Positions[slot]);
+            node.Log.Collector.Clear();
         });
 
     private static void Store(Positions positions, params long[] numbers) =>

@@ -46,6 +46,35 @@ public sealed class BatchTests
         });
 
     [Fact]
+    public void A_late_try_does_not_run_at_the_next_leader_after_its_receipt_was_cut() =>
+        LogWorld.Run(async cluster =>
+        {
+            var named = cluster.NewTry();
+            Assert.Equal(["1"], Replies(await cluster.TryAsync(named, OperationOf("incr n"))));
+            await cluster.PassAsync(70_000);
+            await cluster.AskAsync(1, "set other write");
+            await cluster.PassAsync(LogWorld.Settling);
+            cluster.Crash(0);
+            await cluster.PassAsync(1000);
+
+            Assert.IsType<BatchAnswer.Leads>(await cluster.TryAsync(named with { Term = cluster.NewTry().Term }, OperationOf("incr n")));
+            Assert.Equal("1", await cluster.AskAsync(1, "get n"));
+        });
+
+    [Fact]
+    public void A_batch_that_waits_for_its_key_does_not_run_after_its_senders_next_one() => LogWorld.Run(LogWorld.Five, async cluster =>
+        {
+            var far = cluster.KeyWhere(static owners => !owners.Contains(0));
+            cluster.Delay(0, static request => request is PeerRequest.ToOwner, 300, 1, 2, 3, 4);
+            var first = cluster.NewTry() with { IsAlone = true };
+            var waiting = cluster.TryAsync(first, OperationOf($"incr {far}"));
+            await cluster.PassAsync(10);
+
+            Assert.Equal(["nil"], Replies(await cluster.TryAsync(first with { Number = 2 }, OperationOf($"get {far}"))));
+            Assert.IsType<BatchAnswer.Interrupted>(await waiting);
+        });
+
+    [Fact]
     public void A_read_that_is_repeated_at_the_next_leader_does_not_see_the_write_that_followed_it() =>
         LogWorld.Run(async cluster =>
         {

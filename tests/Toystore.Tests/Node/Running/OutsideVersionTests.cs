@@ -99,6 +99,28 @@ public sealed class OutsideVersionTests
         });
 
     [Fact]
+    public void The_leader_loads_a_version_from_outside_again_if_a_barrier_has_passed_meanwhile() =>
+        LogWorld.Run(LogWorld.Five, async cluster =>
+        {
+            var key = cluster.KeyWhere(static owners => !owners.Contains(0));
+            cluster.Refuse(static (request, _) => request is PeerRequest.RunBatch batch && batch.Message.Span.IndexOf("toy.sync"u8) >= 0);
+            await cluster.PutAsync(cluster.OwnersOf(key)[0], key, "v", w: 1);
+            await cluster.PassAsync(10);
+            cluster.Delay(0, IsLoad, 100, 1, 2, 3, 4);
+            cluster.Fabric.Sent.Clear();
+
+            var reading = cluster.RunAtLeaderAsync(RecordCommands.Read(key, stamp: 0, seen: null));
+            await cluster.PassAsync(10);
+            await cluster.RunAtLeaderAsync(RecordCommands.Barrier());
+            await reading;
+
+            Assert.Equal(2, cluster.Fabric.Sent.Count(static sent => IsLoad(sent.Request)));
+
+            static bool IsLoad(PeerRequest request) =>
+                request is PeerRequest.ToOwner(var bytes) && OwnerRequest.Decode(bytes) is OwnerRequest.Read;
+        });
+
+    [Fact]
     public void No_floor_passes_a_version_that_the_log_lacks() => LogWorld.Run(LogWorld.Five, async cluster =>
         {
             var key = cluster.KeyWhere(static owners => !owners.Contains(0));

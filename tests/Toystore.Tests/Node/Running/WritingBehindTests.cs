@@ -149,6 +149,36 @@ public sealed class WritingBehindTests
         });
 
     [Fact]
+    public void A_key_stays_in_memory_while_no_owner_has_its_last_records() =>
+        LogWorld.Run(async cluster =>
+        {
+            cluster.Nodes.ForEach(static node => node.Store.Rule = static batch => HasData(batch) ? StoreWrite.Failed : StoreWrite.Done);
+            await cluster.AskAsync(1, "set k v");
+            await cluster.PassAsync(LogWorld.Settling);
+
+            Assert.Equal("v", await cluster.AskAsync(1, "get k"));
+        });
+
+    [Fact]
+    public void The_leader_skips_the_numbers_that_an_owner_reports_ahead_of_the_log() =>
+        LogWorld.Run(async cluster =>
+        {
+            var slot = Slot.Of((Key)"k");
+            var positions = cluster.Nodes[1].Engine.Positions!;
+            for (var number = 1; number <= 5; number++)
+            {
+                positions.NoteStored(slot, number, positions.Losses);
+            }
+
+            await cluster.AskAsync(1, "set other write");
+            await cluster.PassAsync(LogWorld.Settling);
+            await cluster.AskAsync(1, "set k v");
+            await cluster.PassAsync(LogWorld.Settling);
+
+            Assert.Equal(6, positions[slot]);
+        });
+
+    [Fact]
     public void No_floor_passes_a_write_that_is_only_in_the_log() =>
         LogWorld.Run(LogWorld.Three with { Seams = static seams => seams with { Intervals = Slow } }, async cluster =>
         {
