@@ -1,6 +1,6 @@
 namespace Toystore.Commands;
 
-/// <summary>A Redis command about keys. It runs at the leader of their slot, on a <see cref="Keyspace"/>, and never waits.</summary>
+/// <summary>A Redis command about keys. It runs at the log's leader, on a <see cref="Keyspace"/>, and never waits.</summary>
 /// <param name="Name">The name, in lower case.</param>
 /// <param name="Arity">The number of words in a request, including the name; a negative number stands for that many or more.</param>
 /// <param name="Run">The action. It may throw <see cref="CommandException"/>, and may be run again from its beginning.</param>
@@ -25,7 +25,7 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// <summary>The function that says whether a request that <see cref="IsAtomic"/> merges outside a transaction; null if none.</summary>
     public Func<Words, bool>? MergesAlone { get; init; }
 
-    /// <summary>The function that says whether a request is a plain write, which any owner takes without the leader.</summary>
+    /// <summary>The function that says whether a request is a plain write, which replaces or deletes a key whatever it holds.</summary>
     public Func<Words, bool> IsPlain { get; init; } = static _ => false;
 
     /// <summary>
@@ -251,7 +251,7 @@ internal enum CommandUsers
     Nodes,
 }
 
-/// <summary>Runs commands, each at the leader of its keys.</summary>
+/// <summary>Runs commands at the log's leader.</summary>
 internal interface ICommandRunner
 {
     /// <summary>Runs one command of <see cref="StoreCommands"/>, without waiting for elements. A failure is an error reply.</summary>

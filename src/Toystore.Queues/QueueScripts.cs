@@ -82,7 +82,7 @@ internal static class QueueScripts
     /// <summary>Pauses, resumes, triggers or removes a schedule.</summary>
     public static readonly QueueScript ChangeSchedule = new("change-schedule.lua");
 
-    /// <summary>Returns the time of the queue's leader.</summary>
+    /// <summary>Returns the time of the log's leader.</summary>
     public static readonly QueueScript ReadTime = new("read-time.lua");
 
     /// <summary>Enqueues the rows of an outbox that have no receipt.</summary>

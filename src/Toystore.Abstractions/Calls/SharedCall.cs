@@ -39,8 +39,8 @@ internal abstract record SharedCall
     public CallTry? Try { get; init; }
 
     /// <summary>
-    /// True if the call may begin at any owner of its key. Scripts, transactions and conditional writes are best sent straight to the
-    /// leader. Other writes go there too, because their readers would see siblings if they met at different owners.
+    /// True if the call may begin at any owner of its key. All others go to its first owner, since the readers of quorum writes would see
+    /// siblings if those met at different owners.
     /// </summary>
     public bool SuitsAnyOwner =>
         this is Read or OnKey or Write { Options: { Policy: ConflictPolicy.LastWriteWins, DependsOnValue: false, RequestId: null } };

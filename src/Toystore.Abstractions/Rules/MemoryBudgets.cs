@@ -67,7 +67,7 @@ internal readonly record struct MemoryBudgets(long Available)
     /// <summary>The memory for one Redis request beside its large values, and as much for its reply.</summary>
     public long OneRequest => Math.Max(OneRequestBytesLeast, Share(8, 4L << 30));
 
-    /// <summary>The memory for large operations on their way to their owners, and for the replies that one slot's queue gathers.</summary>
+    /// <summary>The memory for large operations on their way to the leader.</summary>
     public long Operations => Available / 48;
 
     /// <summary>The length of the entries after which the log is cut early. Their records are written behind before that.</summary>

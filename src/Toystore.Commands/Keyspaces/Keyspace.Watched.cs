@@ -7,7 +7,7 @@ namespace Toystore.Commands;
 /// <para>
 /// Such a write still has to outlast an earlier one that the other side of a partition has made. That one is on some owner or stand-in. So
 /// a command skips its write only if <see cref="MaySkipWrite"/> finds none. That costs more than the write, so most commands first ask
-/// <see cref="IsWatched"/>. Those of several keys do not, since they may run at another leader than the one that knows of the watch.
+/// <see cref="IsWatched"/>. Those of several keys do not.
 /// </para>
 /// </content>
 internal sealed partial class Keyspace

@@ -5,8 +5,8 @@ using Toystore.Tasks;
 namespace Toystore.Commands;
 
 /// <summary>
-/// The command <c>SET</c>. If it has no option but an expiry, any owner can take the write. With others (<see cref="SetOptions"/>) it
-/// depends on the current value, and goes to the leader.
+/// The command <c>SET</c>. If it has no option but an expiry, it also works without the leader. With others (<see cref="SetOptions"/>)
+/// it depends on the current value, and needs the leader.
 /// </summary>
 internal static class SetStringCommand
 {

@@ -1,7 +1,7 @@
 namespace Toystore.Core.Placement;
 
 /// <summary>
-/// The owners of every slot, in order, starting with its usual leader. Immutable and compact: 2 bytes per owner. A slot has 1 to
+/// The owners of every slot, in order of preference. Immutable and compact: 2 bytes per owner. A slot has 1 to
 /// <see cref="Quorums.CopiesMax"/> different owners. While a cluster grows from 1 to 3 members, not all slots have equally many. A
 /// <em>sparse</em> table covers some slots only: the others have no owners in it.
 /// </summary>

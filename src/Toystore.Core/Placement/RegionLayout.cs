@@ -70,7 +70,7 @@ internal sealed class RegionLayout
     /// <summary>True if there are neither regions nor local prefixes.</summary>
     public bool IsNone => IsEmpty && !HasLocalKeys;
 
-    /// <summary>The name of the region with the leaders and the hub; null without regions.</summary>
+    /// <summary>The name of the region with the log's leader; null without regions.</summary>
     public string? Home => Voting.Count > 0 ? Voting[0] : null;
 
     /// <summary>Returns the region with a name; null if there is none.</summary>

@@ -49,7 +49,7 @@ internal sealed class Reorganization(Topology last, ChangeConsent consent)
         return new ChangeOutcome.Made(last.With(members, _edit.Since, _edit.Former, _edit.Policies, _draft, _edit.Regions));
     }
 
-    // Ends all ballots, and makes owners refuse requests that chose their group by the old prefixes (regions.md, rule 13).
+    // Makes owners refuse requests that chose their group by the old prefixes (regions.md, rule 13).
     private void MarkAllSlotsChanged()
     {
         for (var slot = 0; slot < Slot.Count; slot++)

@@ -48,8 +48,8 @@ internal static class SetLayout
         }
     }
 
-    // Each owner leads an equal range of its set's slots. The halves of that range have different second owners, which thus share it when
-    // its leader fails. But owners that have the slot already come first, in their order, so that its leader stays.
+    // Each owner is first in an equal range of its set's slots. The halves of that range have different second owners, which thus share it
+    // when the first one fails. But owners that have the slot already come first, in their order, so that its first owner stays.
     private static void Arrange(SizedSet set, int number, ReadOnlySpan<ushort> present, Span<ushort> row)
     {
         var count = 0;

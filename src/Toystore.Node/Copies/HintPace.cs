@@ -22,8 +22,8 @@ internal sealed class HintPace(long bytesPerSecond, TimeProvider time, Foregroun
     /// <summary>The cost of merging and writing a hint, as a number of bytes that is added to its size.</summary>
     private const int BytesEach = 1024;
 
-    // The least share of the rate for a backlog. Until the backlog is delivered, this node leads no slot and its copies are stale, so
-    // catching up must not take longer than the absence did.
+    // The least share of the rate for a backlog. Until the backlog is delivered, this node's copies are stale, so catching up must
+    // not take longer than the absence did.
     private const double BacklogShareMin = 0.25;
 
     private static readonly TimeSpan AheadMax = TimeSpan.FromSeconds(2);

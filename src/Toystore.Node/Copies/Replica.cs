@@ -101,7 +101,7 @@ internal sealed partial class Replica(
     public List<(StoreKey Place, HeldContainer Held)> BeingWritten(byte[] prefix) =>
         Turns.Pending(place => place.Key.Span.StartsWith(prefix));
 
-    /// <summary>Returns the numbers of keys that are being changed, of holds and of notices.</summary>
+    /// <summary>Returns the number of keys that are being changed.</summary>
     public IEnumerable<QueueReading> Queues() => [new("keys being changed", Turns.Count, null)];
 
     /// <summary>

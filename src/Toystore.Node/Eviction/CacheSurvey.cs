@@ -164,7 +164,7 @@ internal sealed class CacheSurvey(
         }
     }
 
-    // Gives each slot to the first of its owners with the best standing, which as a rule is its leader.
+    // Gives each slot to the first of its owners with the best standing.
     private void Assign(ClusterSnapshot cluster)
     {
         if (ReferenceEquals(cluster, _assignedUnder))

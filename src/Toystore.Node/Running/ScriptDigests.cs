@@ -7,7 +7,7 @@ using Toystore.Node.Publishing;
 namespace Toystore.Node.Running;
 
 /// <summary>
-/// Lets a script travel to its leader by digest, once the leader has been sent the source. Safe to call from any
+/// Lets a script travel to the leader by digest, once the leader has been sent the source. Safe to call from any
 /// thread.
 /// </summary>
 /// <remarks>

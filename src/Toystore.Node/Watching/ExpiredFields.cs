@@ -23,7 +23,7 @@ internal sealed class ExpiredFields(Replica replica, LocalChanges local, Func<Ke
     /// <summary>The fields, by the keys of their records. A timer that is early is set again.</summary>
     public ExpiryQueue Timers { get; } = new();
 
-    /// <summary>Asks the leaders to remove the fields that have expired. Every owner asks, and the first request does the work.</summary>
+    /// <summary>Asks the leader to remove the fields that have expired. Every owner asks, and the first request does the work.</summary>
     public async Task RemoveAsync()
     {
         while (Timers.TakeDue(local.Now, DueAtOnce) is { Count: > 0 } due)

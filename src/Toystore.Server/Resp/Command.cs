@@ -54,7 +54,7 @@ internal sealed record Command(string Name, int Arity, CommandAction RunAsync)
     /// </summary>
     public ServerRole? Selects { get; init; }
 
-    /// <summary>The command that the keys' leader runs for this one; null if the endpoint handles it alone.</summary>
+    /// <summary>The command that the leader runs for this one; null if the endpoint handles it alone.</summary>
     public StoreCommand? Store { get; init; }
 
     /// <summary>
@@ -82,7 +82,7 @@ internal sealed record Command(string Name, int Arity, CommandAction RunAsync)
     /// <summary>True if a request only reads keys, and can run again when its reply is next.</summary>
     public bool CanRepeat => this is { Writes: false, IsAlone: false, IsQueued: false, KeyFirst: > 0 };
 
-    /// <summary>The form of the command that joins the queue of its slot, if it has another one as well.</summary>
+    /// <summary>The form of the command that is queued for the leader, if it has another one as well.</summary>
     public Command? Queued { get; init; }
 
     /// <summary>The form of the command for requests that may wait for elements; null if none does.</summary>

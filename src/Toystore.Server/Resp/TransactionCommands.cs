@@ -6,7 +6,7 @@ using Toystore.Server.Access;
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// <c>MULTI</c> and related commands. <c>EXEC</c> sends the commands about keys to their leader as one operation, with the versions that
+/// <c>MULTI</c> and related commands. <c>EXEC</c> sends the commands about keys to the leader as one operation, with the versions that
 /// <c>WATCH</c> has read. The endpoint's own commands, such as <c>PUBLISH</c>, run when that has been stored.
 /// </summary>
 internal static class TransactionCommands
@@ -42,7 +42,7 @@ internal static class TransactionCommands
 
     /// <summary>
     /// True for a <c>WATCH</c> or an <c>EXEC</c> that need not be alone (<see cref="Command.IsAlone"/>): it is done with the session
-    /// once it is in the queue of its slot. Each transaction would otherwise hold up all callers that share a connection.
+    /// once it is queued for the leader. Each transaction would otherwise hold up all callers that share a connection.
     /// </summary>
     public static bool JoinsQueue(Command command, RespSession session, RespRequest request) =>
         command.Name switch
@@ -225,7 +225,7 @@ internal static class TransactionCommands
         return null;
     }
 
-    // Returns the requests for the owner. One that cannot be translated gets its error as its reply.
+    // Returns the requests for the leader. One that cannot be translated gets its error as its reply.
     private static List<WordList> Translated(
         IReadOnlyList<(Command Command, WordList Request)> requests,
         bool[] isInOperation,

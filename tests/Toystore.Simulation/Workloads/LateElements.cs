@@ -9,8 +9,8 @@ namespace Toystore.Simulation.Workloads;
 
 /// <summary>
 /// A staged race between hints and loads (docs/protocols/collections.md, rule 4). Stand-ins take the members of a set, and deliver them
-/// only to its leader, out of order, while a client keeps reading it. The leader's disk turns slow, so the other owners answer for elements
-/// that they lack. In the end, the set must have all its members.
+/// only to its first owner, out of order, while a client keeps reading it. That owner's disk turns slow, so the other owners answer for
+/// elements that they lack. In the end, the set must have all its members.
 /// </summary>
 internal sealed class LateElements(World world, string key)
 {

@@ -116,7 +116,7 @@ internal static partial class Themes
             FaultPause = 2 * shape.FaultPause,
         };
 
-    // Nodes come back without their holds and notices, while the requests that made these are still under way.
+    // Nodes come back while the requests that they had before are still under way.
     private static Shape WithRestarts(Shape shape, Chance chance) =>
         shape with
         {

@@ -4,7 +4,7 @@ using Toystore.Simulation.Workloads;
 
 namespace Toystore.Simulation.Worlds;
 
-/// <content>Themes in which clients send plain requests together, which a node with the only copy runs as one batch.</content>
+/// <content>Themes in which clients send plain requests together, in pipelines.</content>
 internal static partial class Themes
 {
     private static readonly FaultKind[] OfDisks =

@@ -8,8 +8,8 @@ internal readonly record struct WriteAttempt
     private WriteAttempt(WriteOutcome outcome) => Outcome = outcome;
 
     /// <summary>
-    /// Nothing was stored, because the slot's owners, its leader or a record that was read have changed, or because the write needs more
-    /// than a batch does. The caller makes another attempt with what it knows now, if there is time.
+    /// Nothing was stored, because the slot's owners, the local prefixes or a record that was read have changed. The caller makes another
+    /// attempt with what it knows now, if there is time.
     /// </summary>
     public static WriteAttempt StartAgain => default;
 

@@ -10,7 +10,7 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Membership;
 
-/// <summary>Node 0 is the hub, and leads the slot of a lock that was just taken for 30 s.</summary>
+/// <summary>Node 0 leads the log, and is the first owner of a lock that was just taken for 30 s.</summary>
 public sealed class WrongClockTests
 {
     private static readonly ClusterShape Three = new();

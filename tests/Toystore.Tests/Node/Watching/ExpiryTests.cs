@@ -107,7 +107,7 @@ public sealed class ExpiryTests
             async (cluster, key) =>
             {
                 await AskAsync(cluster, key, $"hset K a {new string('v', valueBytes)} b 2; hexpire K 5 fields 1 a");
-                await cluster.StopAsync(1); // its leader
+                await cluster.StopAsync(1); // its first owner
                 using var watcher = await TestWatcher.StartAsync(cluster, 0, hasPrefix ? $"{key}" : "");
                 Assert.Empty(await watcher.TakeAsync(4000));
                 Assert.Equal([$"written {key}"], await watcher.TakeAsync(1500));
