@@ -15,17 +15,6 @@ internal static class GatheredWrites
     private static Stack<List<ShardWriter>>? _spares;
 
     /// <summary>
-    /// True while the current thread begins writes whose callers only finish their own work and answer a peer. They never wait and run no
-    /// client's code, so they go on in the thread that has synced, once it has given up the write lock.
-    /// </summary>
-    [field: ThreadStatic]
-    public static bool AreForPeer { get; set; }
-
-    /// <summary>True on the writer thread of a shard.</summary>
-    [field: ThreadStatic]
-    public static bool IsWriter { get; set; }
-
-    /// <summary>
     /// Holds back the writes that this thread begins, until the result is disposed of. Nothing may be awaited before that, or it could be
     /// one of these writes.
     /// </summary>

@@ -40,13 +40,6 @@ internal static class ElementKeys
     /// <summary>Returns the bytes with which the keys of all elements in a slot begin.</summary>
     public static byte[] PrefixOfSlot(Slot slot) => [.. Mark, (byte)(Tags.OfSlots[slot.Index] >> 8), (byte)Tags.OfSlots[slot.Index]];
 
-    /// <summary>Returns the key of a record that belongs to a slot itself, as if to a collection with an empty key.</summary>
-    public static Key OfSlot(Slot slot, ReadOnlySpan<byte> name) => Key.From((byte[])[.. PrefixOfSlot(slot), (byte)'}', 0, 0, .. name]);
-
-    /// <summary>Returns the name in a key of <see cref="OfSlot"/>; empty for any other key.</summary>
-    public static ReadOnlySpan<byte> NameInSlot(ReadOnlySpan<byte> key) =>
-        Has(key) && key.Length > KeyAt && key[LengthAt..KeyAt] is [0, 0] ? key[KeyAt..] : default;
-
     /// <summary>Finds the key of the collection in the key of an element, as a slice of it. False for any other key.</summary>
     public static bool TryGetCollection(Key element, out Key collection)
     {

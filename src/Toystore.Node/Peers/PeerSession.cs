@@ -108,11 +108,7 @@ internal sealed class PeerSession
     private void Finished(ServedCall call, in FrameHeader header, int bytes, PeerReply reply)
     {
         Answer(header.RequestId, reply);
-        if (GatheredWrites.IsWriter)
-        {
-            _sender.FlushHere(_wire);
-        }
-        else if (Volatile.Read(ref _receivingThreadId) != Environment.CurrentManagedThreadId)
+        if (Volatile.Read(ref _receivingThreadId) != Environment.CurrentManagedThreadId)
         {
             _sender.Flush();
         }

@@ -29,9 +29,6 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
     [ThreadStatic]
     private static Queue<Action>? _afterIteration; // null unless the thread is taking steps
 
-    [ThreadStatic]
-    private static Queue<Action>? _endingActions; // null unless the thread runs the actions after an iteration
-
     private readonly Epoll _epoll = new();
     private readonly ConcurrentDictionary<long, WatchedSocket> _sockets = new();
     private readonly ConcurrentQueue<Step> _steps = new(); // a few for each socket, and for each request that is under way
@@ -56,24 +53,6 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
         _watchdog.Change(WaitTimeout, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>True while the current thread reads what has arrived, so that <see cref="TryRunAfterIteration"/> succeeds.</summary>
-    public static bool IsInIteration => _afterIteration is not null;
-
-    /// <summary>
-    /// Has the current thread run an action once it has read all that has arrived. Returns false if it is not in an iteration.
-    /// </summary>
-    public static bool TryRunAfterIteration(Action action)
-    {
-        _afterIteration?.Enqueue(action);
-        return _afterIteration is not null;
-    }
-
-    /// <summary>
-    /// An awaitable that resumes at the end of the current thread's iteration, after all actions deferred so far. Unlike
-    /// <see cref="EndOfIteration"/>, it also waits if the thread is already running those actions.
-    /// </summary>
-    public static IterationEnd Last => new(always: true);
-
     /// <summary>
     /// An awaitable that resumes at the end of the current thread's iteration, after the actions deferred so far. Outside an iteration it
     /// completes at once.
@@ -89,7 +68,6 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
             _afterIteration = afterIteration;
             takeSteps();
             _afterIteration = null;
-            _endingActions = afterIteration;
             while (afterIteration.TryDequeue(out var action))
             {
                 action();
@@ -98,7 +76,6 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
         finally
         {
             _afterIteration = null;
-            _endingActions = null;
         }
     }
 
@@ -228,7 +205,6 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
 
             SetSynchronizationContext(this);
             _afterIteration = null;
-            _endingActions = afterIteration;
             while (afterIteration.TryDequeue(out var action))
             {
                 action();
@@ -236,20 +212,19 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
                 Interlocked.Add(ref _progress, 2);
             }
 
-            _endingActions = null;
             SetSynchronizationContext(null);
         } while (left > 0 && !_steps.IsEmpty);
     }
 
-    /// <summary>The awaiter of <see cref="EndOfIteration"/> and <see cref="Last"/>.</summary>
+    /// <summary>The awaiter of <see cref="EndOfIteration"/>.</summary>
     [SuppressMessage("Performance", "CA1822", Justification = "The compiler asks an instance.")]
-    internal readonly struct IterationEnd(bool always) : INotifyCompletion
+    internal readonly struct IterationEnd : INotifyCompletion
     {
-        public bool IsCompleted => !always && !IsInIteration;
+        public bool IsCompleted => _afterIteration is null;
 
         public IterationEnd GetAwaiter() => this;
 
-        public void OnCompleted(Action continuation) => (_afterIteration ?? _endingActions)!.Enqueue(continuation);
+        public void OnCompleted(Action continuation) => _afterIteration!.Enqueue(continuation);
 
         public void GetResult() { }
     }

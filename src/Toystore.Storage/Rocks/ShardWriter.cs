@@ -230,7 +230,6 @@ internal sealed partial class ShardWriter
 
     private void Work()
     {
-        GatheredWrites.IsWriter = true;
         while (WaitForWork(out var hasPen))
         {
             if (hasPen)
@@ -306,8 +305,7 @@ internal sealed partial class ShardWriter
         }
     }
 
-    // Writes a group, and resumes some callers inline after releasing the write lock. The writer thread resumes the callers that answer
-    // peers. Another thread, if it `continues`, resumes the callers whose requests it has held back.
+    // Writes a group. A thread that `continues` then releases the write lock, and resumes the callers whose requests it has held back.
     private void WriteAndSettle(bool continues)
     {
         foreach (var visit in _visits)
@@ -341,10 +339,7 @@ internal sealed partial class ShardWriter
                 }
             }
 
-            var wereForPeer = GatheredWrites.AreForPeer;
-            GatheredWrites.AreForPeer = false; // these may be other callers
             own?.ForEach(request => request.Settle(outcome, continuesHere: true));
-            GatheredWrites.AreForPeer = wereForPeer;
         }
     }
 
@@ -354,7 +349,7 @@ internal sealed partial class ShardWriter
         List<WriteRequest>? own = null;
         foreach (var request in _group)
         {
-            if (Thread.CurrentThread == _thread ? request.IsForPeer : continues && request.Thread == Environment.CurrentManagedThreadId)
+            if (continues && request.Thread == Environment.CurrentManagedThreadId)
             {
                 (own ??= new List<WriteRequest>(_group.Count)).Add(request);
             }

@@ -74,9 +74,6 @@ internal sealed class WriteRequest(WriteQueue queue) : IValueTaskSource<StoreWri
     /// <summary>The number of the thread that has held the request back and may go on with its caller; 0 for none.</summary>
     public int Thread { get; set; }
 
-    /// <inheritdoc cref="GatheredWrites.AreForPeer"/>
-    public bool IsForPeer { get; private set; }
-
     /// <summary>Prepares the request for a batch in which <paramref name="shards"/> writers have a part. Returns its outcome.</summary>
     public ValueTask<StoreWrite> Begin(StoreBatch batch, Durability durability, int shards, CancellationToken cancellationToken)
     {
@@ -179,7 +176,6 @@ internal sealed class WriteRequest(WriteQueue queue) : IValueTaskSource<StoreWri
         _done = 0;
         _failed = 0;
         Thread = 0;
-        IsForPeer = GatheredWrites.AreForPeer;
         _token = cancellationToken;
         _cancellation = cancellationToken.CanBeCanceled
             ? cancellationToken.UnsafeRegister(static self => ((WriteRequest)self!).StopWaiting(), this)

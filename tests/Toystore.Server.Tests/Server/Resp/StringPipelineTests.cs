@@ -286,7 +286,7 @@ public sealed class StringPipelineTests : IAsyncLifetime
                 _ = client.SendAsync(request + "\r\n");
             }
 
-            Assert.True(SocketLoop.TryRunAfterIteration(() => sent.SetResult(clients)));
+            SocketLoop.EndOfIteration.OnCompleted(() => sent.SetResult(clients));
         });
         return await sent.Task;
     }
