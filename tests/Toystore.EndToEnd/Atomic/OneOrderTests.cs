@@ -9,12 +9,7 @@ namespace Toystore.EndToEnd.Atomic;
 [ManyProcessors]
 public sealed class OneOrderTests : RealProcessTests
 {
-    private static readonly RequestMix Mix = new()
-    {
-        Tags = [.. Enumerable.Range(0, 12).Select(static tag => $"{tag}")],
-        Scope = OrderScope.All,
-        PipelineMax = 3,
-    };
+    private static readonly RequestMix Mix = new() { Tags = [.. Enumerable.Range(0, 12).Select(static tag => $"{tag}")], PipelineMax = 3 };
 
     // Five nodes have stand-ins. They refuse, since a busy machine can make a second owner look unreachable, and writes would then merge.
     [Theory]

@@ -97,7 +97,7 @@ internal sealed class OrderLoad : IDisposable
     public async Task CheckAsync()
     {
         await EndAsync();
-        var results = _episodes.ToDictionary(static episode => episode, episode => OrderSearch.Check(episode.Calls, _mix.Scope));
+        var results = _episodes.ToDictionary(static episode => episode, episode => OrderSearch.Check(episode.Calls));
         var wrong = _episodes.FindAll(episode => results[episode].Verdict == Verdict.NotLinearizable);
         if (wrong is [var first, ..])
         {

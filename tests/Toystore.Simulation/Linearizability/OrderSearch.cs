@@ -33,7 +33,7 @@ internal sealed class OrderSearch
     private readonly Dictionary<(UInt128 Done, string Keys), List<UInt128>> _visited = [];
     private readonly PriorityQueue<Order, (int Unknown, int Missing)> _open = new();
 
-    private OrderSearch(Call[] calls, OrderScope scope)
+    private OrderSearch(Call[] calls)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(calls.Length, CallsMax);
         _calls = calls;
@@ -43,7 +43,8 @@ internal sealed class OrderSearch
             _done |= Bit(earlier);
             for (var later = 0; later < calls.Length; later++)
             {
-                if (call.Answered < calls[later].Sent || ConnectionOrder.Holds(calls, earlier, later, scope))
+                // A connection's requests keep their order even if they were under way together.
+                if (call.Answered < calls[later].Sent || (earlier < later && call.Connection == calls[later].Connection))
                 {
                     _predecessors[later] |= Bit(earlier);
                 }
@@ -53,14 +54,13 @@ internal sealed class OrderSearch
 
     /// <summary>Checks a history, and explains the result.</summary>
     /// <param name="history">Up to 128 calls on keys that were absent before. Those of a connection are in the order of sending.</param>
-    /// <param name="scope">The order that a connection promises.</param>
     /// <param name="budget">The number of orders that may be extended.</param>
-    public static (Verdict Verdict, string Explanation) Check(IEnumerable<Call> history, OrderScope scope, int budget = 500_000)
+    public static (Verdict Verdict, string Explanation) Check(IEnumerable<Call> history, int budget = 500_000)
     {
         var relevant = history.Where(static call =>
             call is { Outcome: CallOutcome.Done } or { Outcome: CallOutcome.Unknown, Request.Writes: true }
         );
-        return new OrderSearch([.. relevant], scope).Search(budget);
+        return new OrderSearch([.. relevant]).Search(budget);
     }
 
     private static UInt128 Bit(int call) => UInt128.One << call;

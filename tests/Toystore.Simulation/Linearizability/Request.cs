@@ -33,10 +33,7 @@ internal sealed record Request(RequestForm Form, IReadOnlyList<RedisCommand> Com
     public IReadOnlyList<string> Keys { get; } =
     [.. Commands.SelectMany(static command => command.Keys).Append(Watched).OfType<string>().Distinct()];
 
-    /// <summary>The keys that the request may change.</summary>
-    public IEnumerable<string> WrittenKeys => Commands.Where(static command => command.Writes).SelectMany(static command => command.Keys);
-
-    public bool Writes => WrittenKeys.Any();
+    public bool Writes => Commands.Any(static command => command.Writes && command.Keys.Any());
 
     /// <inheritdoc cref="RedisCommand.IsPlain"/>
     public bool IsPlain => Form == RequestForm.Store || (Form == RequestForm.Command && Commands[0].IsPlain);

@@ -118,13 +118,12 @@ internal sealed class RequestGenerator
         return new Request(form, templates.ConvertAll(template => Fill(template, Pick(_keys))));
     }
 
+    private static string TagOf(string key) => key.Split('{', '}') is [_, var tag, _] ? tag : key;
+
     private RedisCommand Fill(string template, string key)
     {
-        // With an order for each slot, only atomic operations are whole across slots.
-        var maySpanSlots = _mix.Scope != OrderScope.Slot || Atomic.Contains(template);
-        var others = Array.FindAll(_keys, other =>
-            other != key && (maySpanSlots || ConnectionOrder.TagOf(other) == ConnectionOrder.TagOf(key))
-        );
+        var maySpanSlots = !_mix.KeepsToSlots || Atomic.Contains(template);
+        var others = Array.FindAll(_keys, other => other != key && (maySpanSlots || TagOf(other) == TagOf(key)));
         return new RedisCommand(Array.ConvertAll(template.Split(' '), WordFor));
 
         string WordFor(string word) =>

@@ -1,12 +1,13 @@
 namespace Toystore.Simulation.Linearizability;
 
-/// <summary>The requests that clients send, and the order that they expect.</summary>
+/// <summary>The requests that clients send.</summary>
 internal sealed record RequestMix
 {
     /// <summary>The hash tag of each key. Keys with the same tag share a slot.</summary>
     public required IReadOnlyList<string> Tags { get; init; }
 
-    public required OrderScope Scope { get; init; }
+    /// <summary>True if only atomic operations have keys in several slots.</summary>
+    public bool KeepsToSlots { get; init; }
 
     /// <summary>True if every request is an atomic operation. Other commands then occur only in scripts and transactions.</summary>
     public bool IsAtomicOnly { get; init; }
@@ -19,5 +20,5 @@ internal sealed record RequestMix
 
     public override string ToString() =>
         $"{(IsAtomicOnly ? "atomic" : "all")} commands on {Tags.Count} keys in {Tags.Distinct().Count()} slots, "
-        + $"pipelines of {PipelineMax} in order {Scope}{(TimeToLiveMax is null ? "" : ", short expiries")}";
+        + $"pipelines of {PipelineMax}{(TimeToLiveMax is null ? "" : ", short expiries")}";
 }

@@ -50,7 +50,7 @@ internal sealed class OrderClients(World world, OrderPlan plan)
                 await AuditAsync(episode, request, chance);
             }
 
-            var (verdict, explanation) = OrderSearch.Check(episode.Calls, OrderScope.All);
+            var (verdict, explanation) = OrderSearch.Check(episode.Calls);
             if (verdict != Verdict.Linearizable)
             {
                 var kind = verdict == Verdict.OutOfBudget ? FailureKind.Unchecked : FailureKind.Linearizability;

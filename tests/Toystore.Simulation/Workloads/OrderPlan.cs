@@ -28,6 +28,6 @@ internal sealed record OrderPlan(RequestMix Mix, int Clients, TimeSpan Beat)
 
     public override string ToString() =>
         HasLateElements ? "late elements"
-        : HasRaces ? $"races in order {Mix.Scope}"
+        : HasRaces ? $"races {(Mix.KeepsToSlots ? "within" : "across")} slots"
         : $"{Clients} clients with {Mix}";
 }

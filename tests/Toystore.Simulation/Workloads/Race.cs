@@ -38,7 +38,7 @@ internal sealed class Race(World world, Episode episode, Chance chance, Func<int
 
     public async Task RunAsync()
     {
-        var operations = chance.Pick([Singles, Transactions, Pipelines, episode.Mix.Scope == OrderScope.All ? AcrossSlots : Singles]);
+        var operations = chance.Pick([Singles, Transactions, Pipelines, episode.Mix.KeepsToSlots ? Singles : AcrossSlots]);
         var isForOneKey = operations == Singles;
         List<Task> clients = [];
         Add(TimeSpan.Zero, chance.Pick(operations));

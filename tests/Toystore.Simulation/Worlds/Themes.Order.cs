@@ -163,12 +163,7 @@ internal static partial class Themes
         {
             Tags = [.. Enumerable.Range(0, chance.Next(2, 4)).Select(key => $"{salt + (key % slots)}")],
             IsAtomicOnly = seed < Shape.FirstOrderedBySlot,
-            Scope = seed switch
-            {
-                >= Shape.FirstOrderedWholly => OrderScope.All,
-                >= Shape.FirstOrderedBySlot => OrderScope.Slot,
-                _ => OrderScope.Key,
-            },
+            KeepsToSlots = seed is >= Shape.FirstOrderedBySlot and < Shape.FirstOrderedWholly,
             PipelineMax = chance.Pick([1, 2, 4]),
             TimeToLiveMax = chance.Hits(0.5) ? beat * chance.Pick([0.3, 2]) : null,
         };

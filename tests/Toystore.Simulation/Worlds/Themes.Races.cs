@@ -48,11 +48,11 @@ internal static partial class Themes
 
         // All nodes but the victim then reach a majority, so their clients must never get a fallback.
         var avoidsVictim = some.FaultReach == FaultReach.Victim;
-        var ordersAll = chance.Hits(0.7);
+        var spansSlots = chance.Hits(0.7);
         var mix = new RequestMix
         {
             Tags = RaceTags(some, chance),
-            Scope = ordersAll ? OrderScope.All : OrderScope.Slot,
+            KeepsToSlots = !spansSlots,
             PipelineMax = 4,
         };
         return some with
@@ -67,7 +67,7 @@ internal static partial class Themes
     public static Shape WithLateElements(Shape shape, Chance chance)
     {
         var beat = TimeSpan.FromSeconds(2);
-        var mix = new RequestMix { Tags = [], Scope = OrderScope.All };
+        var mix = new RequestMix { Tags = [] };
         return Healthy(shape, 3, chance) with
         {
             Members = 5,

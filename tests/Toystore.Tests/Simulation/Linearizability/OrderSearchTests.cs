@@ -118,18 +118,13 @@ public sealed class OrderSearchTests
 
     // In each history, the last request of a's pipeline has overtaken the first.
     [Theory]
-    [InlineData("Key Slot All", "a 0..9 SET k 1 -> OK", "a 0..9 GET k -> nil")]
-    [InlineData("Slot All", "a 0..9 GET k -> '1'", "a 0..9 GET k -> nil", "b 0..9 SET k 1 -> OK")]
-    [InlineData("Slot All", "a 0..9 INCR {t}k -> 1", "a 0..9 SET {t}j 1 -> OK", "b 1..2 MGET {t}k {t}j -> [nil, '1']")]
-    [InlineData("All", "a 0..9 INCR k -> 1", "a 0..9 SET j 1 -> OK", "b 1..2 MGET k j -> [nil, '1']")]
-    [InlineData("All", "a 0..9 SET {t}k 1 -> OK", "a 0..9 DEL i -> 0", "a 0..9 SET {t}j 1 -> OK", "b 1..2 MGET {t}k {t}j -> [nil, '1']")]
-    [InlineData("", "a 0..9 SET k 1 -> OK", "a 0..9 GET i -> nil", "a 0..9 SET j 1 -> OK", "b 1..2 MGET k j -> [nil, '1']")]
-    public void The_scope_decides_which_requests_of_a_pipeline_keep_their_order(string violated, params string[] calls)
-    {
-        var scopes = Enum.GetValues<OrderScope>()
-            .Where(scope => OrderSearch.Check(calls.Select(Parse), scope).Verdict != Verdict.Linearizable);
-        Assert.Equal(violated, string.Join(' ', scopes));
-    }
+    [InlineData("a 0..9 SET k 1 -> OK", "a 0..9 GET k -> nil")]
+    [InlineData("a 0..9 GET k -> '1'", "a 0..9 GET k -> nil", "b 0..9 SET k 1 -> OK")]
+    [InlineData("a 0..9 INCR k -> 1", "a 0..9 SET j 1 -> OK", "b 1..2 MGET k j -> [nil, '1']")]
+    [InlineData("a 0..9 SET k 1 -> OK", "a 0..9 GET i -> nil", "a 0..9 SET j 1 -> OK", "b 1..2 MGET k j -> [nil, '1']")]
+    [InlineData("a 0..9 GET k -> '1'", "a 0..9 GET j -> nil", "b 0..9 MSET k 1 j 1 -> OK")]
+    public void All_requests_of_a_pipeline_keep_their_order(params string[] calls) =>
+        Assert.Equal(Verdict.NotLinearizable, OrderSearch.Check(calls.Select(Parse)).Verdict);
 
     [Fact]
     public void A_search_that_runs_out_of_budget_says_so()
@@ -140,7 +135,7 @@ public sealed class OrderSearchTests
             .Append("a 2..3 LLEN k -> 9");
         Assert.Equal(
             (Verdict.OutOfBudget, "The search gave up after 100 steps, so these 10 calls are unchecked."),
-            OrderSearch.Check(calls.Select(Parse), OrderScope.All, budget: 100)
+            OrderSearch.Check(calls.Select(Parse), budget: 100)
         );
     }
 
@@ -148,7 +143,7 @@ public sealed class OrderSearchTests
     public void Orders_that_lead_to_the_same_state_are_extended_once()
     {
         var calls = Enumerable.Range(0, 8).Select(static client => $"c{client} 0..1 SADD k {client} -> 1").Append("a 2..3 SCARD k -> 7");
-        Assert.Equal(Verdict.NotLinearizable, OrderSearch.Check(calls.Select(Parse), OrderScope.All, budget: 256).Verdict);
+        Assert.Equal(Verdict.NotLinearizable, OrderSearch.Check(calls.Select(Parse), budget: 256).Verdict);
     }
 
     [Fact]
@@ -163,7 +158,7 @@ public sealed class OrderSearchTests
             That leaves no key. No call fits next:
               b 5..7 DEL k -> 1, but Redis answers 0
             """,
-            OrderSearch.Check(calls.Select(Parse), OrderScope.All).Explanation
+            OrderSearch.Check(calls.Select(Parse)).Explanation
         );
     }
 
@@ -173,7 +168,7 @@ public sealed class OrderSearchTests
         Assert.Equal(Verdict.NotLinearizable, VerdictWith(bad));
 
         Verdict VerdictWith(string answer) =>
-            OrderSearch.Check(calls.Select(call => Parse(call.Replace("?", answer, StringComparison.Ordinal))), OrderScope.All).Verdict;
+            OrderSearch.Check(calls.Select(call => Parse(call.Replace("?", answer, StringComparison.Ordinal)))).Verdict;
     }
 
     private static Call Parse(string line)

@@ -19,16 +19,11 @@ public sealed class RedisModelTests(RedisServer server) : IClassFixture<RedisSer
         var path = (await server.AskAsync("CONFIG", "GET", "unixsocket"))[1].ToString();
         using var first = RedisWire.TryConnect(new UnixDomainSocketEndPoint(path))!;
         using var second = RedisWire.TryConnect(new UnixDomainSocketEndPoint(path))!;
-        var mix = new RequestMix
-        {
-            Tags = ["1", "1", "2"],
-            Scope = OrderScope.All,
-            PipelineMax = 4,
-        };
+        var mix = new RequestMix { Tags = ["1", "1", "2"], PipelineMax = 4 };
         for (var seed = 0; seed < 200; seed++)
         {
-            // With the scope of a slot, some commands name a key twice.
-            var episode = new Episode(seed % 4 == 0 ? mix with { Scope = OrderScope.Slot } : mix, $"{seed}", new Random(seed));
+            // Within one slot, some commands name a key twice.
+            var episode = new Episode(mix with { KeepsToSlots = seed % 4 == 0 }, $"{seed}", new Random(seed));
             while (!episode.IsFull)
             {
                 var ofFirst = episode.BeginPipeline("a", Tick());
@@ -39,7 +34,7 @@ public sealed class RedisModelTests(RedisServer server) : IClassFixture<RedisSer
                 ofSecond.ForEach(call => Receive(second, call));
             }
 
-            var (verdict, explanation) = OrderSearch.Check(episode.Calls, OrderScope.All);
+            var (verdict, explanation) = OrderSearch.Check(episode.Calls);
             Assert.True(verdict == Verdict.Linearizable, explanation);
             Assert.All(episode.Calls, static call => Assert.False(call.HasFailed));
         }
