@@ -39,6 +39,7 @@ internal static class Catalogue
             RegionFallbackMutations.All,
             RegionRefillMutations.All,
             LogMutations.All,
+            LogRuleMutations.All,
         }
             .SelectMany(all => all)
             .Select(FoundLate.Aim),

@@ -9,6 +9,7 @@ internal static class LogMutations
     private const int Collections = Faults + (int)Shape.FirstCollecting;
     private const int Bank = Faults + (int)Shape.FirstBanking;
     private const int Order = Faults + (int)Shape.FirstOrderedWholly;
+    private const int Races = Faults + (int)Shape.FirstRacing;
 
     public static IReadOnlyList<Mutation> All { get; } =
     [
@@ -46,7 +47,7 @@ internal static class LogMutations
             )
         )
         {
-            From = Order,
+            From = Races,
         },
         new(
             "log-sender-confirms-any-term",
@@ -58,7 +59,7 @@ internal static class LogMutations
             )
         )
         {
-            From = Order,
+            From = Races,
         },
         new(
             "log-ignores-receipts",
