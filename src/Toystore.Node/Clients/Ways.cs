@@ -34,7 +34,7 @@ internal sealed class Ways(
     ShareWriter shares,
     ReadCoordinator reads,
     QuorumReader reader,
-    OwnCopies own,
+    LargeValueReader own,
     QuorumWriteCallServices writeCalls,
     TopologyLearner learner,
     OutsideVersions outside,

@@ -106,7 +106,7 @@ internal sealed class LogParts
             ),
             parts.ReadCoordinator,
             parts.Reader,
-            new OwnCopies(copies.Replica, basis.Wheel, seams.Time),
+            new LargeValueReader(copies.Replica, basis.Wheel, seams.Time),
             parts.QuorumWriteCallServices,
             parts.Learner,
             copies.Outside,

@@ -37,6 +37,9 @@ internal sealed class Groups(IClusterUnderTest cluster)
     /// <summary>Returns the group that serves a key to the clients of a node, by the newest topology.</summary>
     public Group Of(Key key, int node) => IsLocal(key, cluster.Ring.Topology) ? RegionOf(node) : Group.Voters;
 
+    /// <summary>True for a local key of a cluster without regions. It has the voters' group, but the log has no part in it.</summary>
+    public bool SkipsLog(Key key) => cluster.Regions is null && IsLocal(key, cluster.Ring.Topology);
+
     /// <summary>Returns the group of a node's region.</summary>
     public Group RegionOf(int node) => new(cluster.Regions?.RegionOf(node));
 

@@ -124,6 +124,7 @@ internal sealed partial class History
             ContentEncoding = contentEncoding,
             IsLastWrite = here.IsLastWrite,
             IsOfReplacedKey = here.Replaces,
+            SkipsLog = Groups.SkipsLog(key),
             Needed = Math.Max(options.W ?? quorums.Writes, strict),
             Durability = options.Durability ?? _cluster.Durability,
             ClocksAtBegin = Clocks.Look(),
@@ -271,7 +272,7 @@ internal sealed partial class History
 
     // Evidence against the log outlasts its cause for a moment.
     private bool MayHaveLostLog(WriteOp write) =>
-        write is { Options.Sloppy: not false, Group.IsLocal: false, Process: not null }
+        write is { Options.Sloppy: not false, Group.IsLocal: false, SkipsLog: false, Process: not null }
         && !(_cluster.TogetherSince + TimeSpan.FromSeconds(3) < write.SentAt);
 
     // Its coordinator gives up on owners after half of the time, or when none is left to ask. For a moment after trouble it may

@@ -49,12 +49,15 @@ internal sealed class WriteOp(int client, int node, Key key, string name) : Oper
     /// <summary>True if the policy of its key is to replace what is there.</summary>
     public bool IsOfReplacedKey { get; init; }
 
+    /// <inheritdoc cref="Groups.SkipsLog"/>
+    public bool SkipsLog { get; init; }
+
     /// <summary>
     /// True if it goes straight to the copies in any cluster: a write of a local key, or an unconditional one with its own W, with a
     /// context, or under the policy <c>siblings</c>.
     /// </summary>
     public bool IsQuorumRequest =>
-        Group.IsLocal || (Options.Precondition is null && (Options.W is not null || Seen is not null || !(IsLastWrite || IsOfReplacedKey)));
+        Group.IsLocal || SkipsLog || (Options.Precondition is null && (Options.W is not null || Seen is not null || !(IsLastWrite || IsOfReplacedKey)));
 
     /// <summary>True if the log's leader has made it, and so no copy need have it yet.</summary>
     public bool IsOfLog => !IsQuorumRequest && Dots.TrueForAll(static dot => dot.Actor.Node == default);

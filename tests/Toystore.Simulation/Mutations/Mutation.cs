@@ -29,9 +29,12 @@ internal sealed record Mutation(string Name, string Sentence, params IReadOnlyLi
     public ulong[] Seeds(int count)
     {
         var variants = FoundIn is { } found ? Enumerable.InfiniteSequence(found, SimulationRun.VariantStep).Take(VariantsMax) : [];
-        var first = FoundIn is { } last ? (last % SimulationRun.VariantStep) + 1 : (ulong)From;
+        var first = FoundIn is { } last ? NextAfter(last) : (ulong)From;
         return [.. variants.Concat(Enumerable.InfiniteSequence(first, step: 1UL)).Take(count)];
     }
+
+    // The first variant of the next shape, with local keys if the seed has them.
+    private static ulong NextAfter(ulong seed) => seed - (seed % SimulationRun.FirstLocal) + (seed % SimulationRun.VariantStep) + 1;
 }
 
 /// <summary>A search and replacement in a source file.</summary>

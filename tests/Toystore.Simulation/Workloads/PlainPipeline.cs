@@ -101,7 +101,8 @@ internal sealed class PlainPipeline(IClusterUnderTest cluster, History history, 
 
         // A stand-in answers only if it has the key. The node counts that only for a read that is ordered with atomic operations.
         var quorums = history.Groups.QuorumsOf(read.Key, group);
-        var mayBeSloppy = connection.MayHaveFallenBack || group != Group.Voters || !quorums.Overlap;
+        var isByQuorum = group != Group.Voters || history.Groups.SkipsLog(read.Key);
+        var mayBeSloppy = connection.MayHaveFallenBack || isByQuorum || !quorums.Overlap;
         var hasStandIns = history.IsElastic || cluster.Nodes > quorums.Copies;
         return outcome with
         {

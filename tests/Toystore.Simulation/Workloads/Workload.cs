@@ -10,6 +10,9 @@ internal sealed class Workload
     /// <summary>Prefix of the keys whose last write wins: the cluster's policies must say so.</summary>
     public const string LastWritePrefix = "lww:";
 
+    /// <summary>Prefixes that cover the numbered keys, and no collection, counter or cart.</summary>
+    public static readonly string[] PlainPrefixes = ["k", .. Enumerable.Range(0, 10).Select(static digit => $"{LastWritePrefix}{digit}")];
+
     private readonly IClusterUnderTest _cluster;
     private readonly List<WorkloadClient> _clients = [];
     private int _names;

@@ -46,6 +46,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
     {
         var isLastWrite = cluster.Ring.Topology.PolicyFor(key) == ConflictPolicy.LastWriteWins;
         var seen = isLastWrite ? null : PickContext(key);
+        var takesConditions = !History.Groups.SkipsLog(key);
         return kind switch
         {
             WorkKind.Read => ReadAsync(node, key),
@@ -54,16 +55,16 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
             WorkKind.Together => TogetherAsync(node, key),
             WorkKind.Clear => WriteAsync(node, key, null, isDelete: true),
             WorkKind.Delete when seen is not null || isLastWrite => WriteAsync(node, key, seen, isDelete: true),
-            WorkKind.Replace when seen is not null => WriteAsync(node, key, seen),
-            WorkKind.IfUnchanged when seen is not null => WriteAsync(
+                        WorkKind.IfUnchanged when seen is not null && takesConditions => WriteAsync(
                 node,
                 key,
                 seen,
                 isDelete: chance.Hits(0.2),
                 precondition: new Precondition.Unchanged(seen.Token)
             ),
-            WorkKind.IfAbsent when !isLastWrite => WriteAsync(node, key, null, precondition: new Precondition.Absent()),
-            WorkKind.IfPresent when !isLastWrite => WriteAsync(node, key, null, precondition: new Precondition.Present()),
+            WorkKind.Replace or WorkKind.IfUnchanged when seen is not null => WriteAsync(node, key, seen),
+            WorkKind.IfAbsent when !isLastWrite && takesConditions => WriteAsync(node, key, null, precondition: new Precondition.Absent()),
+            WorkKind.IfPresent when !isLastWrite && takesConditions => WriteAsync(node, key, null, precondition: new Precondition.Present()),
             WorkKind.Put or WorkKind.IfAbsent or WorkKind.IfPresent => WriteAsync(node, key, null),
             _ => ReadAsync(node, key), // what needs a context needs a read first
         };

@@ -192,6 +192,9 @@ internal sealed record Shape
     /// <summary>True if writes without a context replace what was there before.</summary>
     public bool Replaces { get; init; }
 
+    /// <summary>True if all keys of <see cref="Work"/> are local, in a cluster without regions.</summary>
+    public bool HasLocalKeys { get; private init; }
+
     /// <summary>Nodes that found the cluster: 1..9.</summary>
     public int Members { get; init; } = 3;
 
@@ -321,7 +324,14 @@ internal sealed record Shape
     public int Copies => Math.Min(N, Members);
 
     /// <summary>What a seed chooses.</summary>
-    public static Shape Draw(ulong seed) => DrawThemed(seed % Period).Fitted(Chance.For(seed, "intervals"));
+    public static Shape Draw(ulong seed)
+    {
+        var shape = DrawThemed(seed % Period).Fitted(Chance.For(seed % SimulationRun.VariantStep, "intervals"));
+
+        // An old level has no local keys, and a plan of regions has its own.
+        var isLocal = seed % SimulationRun.FirstWithKey >= SimulationRun.FirstLocal && shape is { Upgrade: null, Regions: null };
+        return isLocal ? shape with { HasLocalKeys = true } : shape;
+    }
 
     /// <summary>Returns the shape with the nodes of some regions, and with the quorums that regions require.</summary>
     public Shape In(RegionPlan regions) =>
@@ -339,7 +349,7 @@ internal sealed record Shape
     public override string ToString() =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"{Members} nodes{(Zones > 1 ? $" in {Zones} zones" : "")}{(IsElastic ? $" and {Joiners} more ({string.Join(" ", Reshaping.Select(each => each.Kind))} every {ReshapePause.TotalSeconds:0.0} s)" : "")}, N={N} R={R} W={W}, a log that is {Intervals.OfKeys.TotalMilliseconds:0} ms ahead, {Settings.WithoutMajority} without a majority, {Work.Clients} clients on {Work.Keys}+{Work.LastWriteKeys} keys{(Replaces ? " (replaced)" : "")} for {Duration.TotalSeconds:0.0} s, timeout {Work.WaitTimeout.TotalMilliseconds:0} ms, wire {WireDelay.TotalMilliseconds:0.00} ms, sync {SyncDelay.TotalMilliseconds:0.00} ms, {Durability.ToString().ToLowerInvariant()}, skew {SkewMax.TotalSeconds:0.0} s, drift {DriftMax:0.000}, {(Shuffles ? "any order" : "in order")}{(LosesDisk ? ", loses a disk" : "")}{(Upgrade is null ? "" : $", {Upgrade}")}{(HintBytesMax == 1 ? ", no hints" : "")}{(Healing.Margin < TimeSpan.FromSeconds(10) ? $", marks {Healing.Margin.TotalSeconds:0.00} s behind" : "")}{(Regions is null ? "" : $"; {Regions}")}{(Collections is null ? "" : $"; {Collections}")}{(Counters is null ? "" : $"; {Counters}")}{(Bank is null ? "" : $"; {Bank}")}{(Order is null ? "" : $"; {Order}")}{(Carts is null ? "" : $"; {Carts}")}{(AllowsStaleReads ? "; stale reads" : "")}{(Backups is null ? "" : $"; {Backups}")}; faults{(FaultReach == FaultReach.Anywhere ? "" : $" at n{Victim + 1}")}: {string.Join(" ", FaultKinds)}"
+            $"{Members} nodes{(Zones > 1 ? $" in {Zones} zones" : "")}{(IsElastic ? $" and {Joiners} more ({string.Join(" ", Reshaping.Select(each => each.Kind))} every {ReshapePause.TotalSeconds:0.0} s)" : "")}, N={N} R={R} W={W}, a log that is {Intervals.OfKeys.TotalMilliseconds:0} ms ahead, {Settings.WithoutMajority} without a majority, {Work.Clients} clients on {Work.Keys}+{Work.LastWriteKeys}{(HasLocalKeys ? " local" : "")} keys{(Replaces ? " (replaced)" : "")} for {Duration.TotalSeconds:0.0} s, timeout {Work.WaitTimeout.TotalMilliseconds:0} ms, wire {WireDelay.TotalMilliseconds:0.00} ms, sync {SyncDelay.TotalMilliseconds:0.00} ms, {Durability.ToString().ToLowerInvariant()}, skew {SkewMax.TotalSeconds:0.0} s, drift {DriftMax:0.000}, {(Shuffles ? "any order" : "in order")}{(LosesDisk ? ", loses a disk" : "")}{(Upgrade is null ? "" : $", {Upgrade}")}{(HintBytesMax == 1 ? ", no hints" : "")}{(Healing.Margin < TimeSpan.FromSeconds(10) ? $", marks {Healing.Margin.TotalSeconds:0.00} s behind" : "")}{(Regions is null ? "" : $"; {Regions}")}{(Collections is null ? "" : $"; {Collections}")}{(Counters is null ? "" : $"; {Counters}")}{(Bank is null ? "" : $"; {Bank}")}{(Order is null ? "" : $"; {Order}")}{(Carts is null ? "" : $"; {Carts}")}{(AllowsStaleReads ? "; stale reads" : "")}{(Backups is null ? "" : $"; {Backups}")}; faults{(FaultReach == FaultReach.Anywhere ? "" : $" at n{Victim + 1}")}: {string.Join(" ", FaultKinds)}"
         );
 
     private static Shape DrawThemed(ulong seed)

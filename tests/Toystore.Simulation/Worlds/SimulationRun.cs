@@ -10,13 +10,18 @@ internal static class SimulationRun
     /// <summary>Seeds that differ by a multiple of this are <em>variants</em>: only their shape and their faults are the same.</summary>
     public const ulong VariantStep = 1_000_000_000;
 
+    /// <summary>
+    /// The first variant whose plain keys are local, so that Dynamo serves them alone. Beside the log, most of its mistakes stay hidden.
+    /// </summary>
+    public const ulong FirstLocal = 500 * VariantStep;
+
     /// <summary>The first seed whose nodes have a cluster key. The seeds below it are too many to change what each of them does.</summary>
     public const ulong FirstWithKey = 1000 * VariantStep;
 
     /// <summary>Runs a seed to its end, or to the first thing that is wrong. Everything happens on the calling thread.</summary>
     public static RunResult Run(ulong seed, RunOptions? options = null)
     {
-        var shape = Shape.Draw(seed % VariantStep);
+        var shape = Shape.Draw(seed);
         var faults = options?.Faults ?? FaultSchedule.Draw(seed % VariantStep, shape);
         var world = new World(seed, shape, options?.Listener, seed >= FirstWithKey ? OneKey() : null);
         var scenario = new Scenario(world, faults);

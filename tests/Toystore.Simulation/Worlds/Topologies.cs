@@ -14,7 +14,7 @@ internal static class Topologies
     public static readonly TimeSpan ScrubPause = TimeSpan.FromSeconds(60);
 
     private static readonly ConcurrentDictionary<
-        (int Members, int Zones, int N, int R, int W, bool Replaces, bool Counts),
+        (int Members, int Zones, int N, int R, int W, bool Replaces, bool Counts, bool HasLocalKeys),
         NodeSetup
     > Made = new();
 
@@ -25,11 +25,11 @@ internal static class Topologies
 
     /// <summary>A cluster of this shape, as its first node is set up.</summary>
     public static NodeSetup Of(Shape shape) =>
-        Made.GetOrAdd((shape.Members, shape.Zones, shape.N, shape.R, shape.W, shape.Replaces, shape.Counters is not null), key =>
+        Made.GetOrAdd((shape.Members, shape.Zones, shape.N, shape.R, shape.W, shape.Replaces, shape.Counters is not null, shape.HasLocalKeys), key =>
         {
             var setup = OptionsReader.Read(OptionsOf(shape), out var problems)
                 ?? throw new InvalidOperationException(string.Join(" ", problems));
-            return setup;
+            return key.HasLocalKeys ? new NodeSetup(setup.Self, WithLocalKeys(setup.Topology)) : setup;
         });
 
     /// <summary>How a node is set up that joins it, and was told where the founders are.</summary>
@@ -95,4 +95,13 @@ internal static class Topologies
             Peer = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{7001 + index}"),
             Zone = zones == 1 ? Member.ZoneDefault : ZoneOf(index % zones),
         };
+
+    private static Topology WithLocalKeys(Topology topology) =>
+        Topology.Found(
+            topology.ClusterId,
+            topology.Members.ToArray(),
+            topology.Quorums,
+            topology.Policies.Rules.ToArray(),
+            new RegionLayout([], [], Workload.PlainPrefixes)
+        );
 }

@@ -12,9 +12,9 @@ public sealed class CheckedSeedsTests
     [Fact]
     public void The_two_checks_of_CI_share_no_seed()
     {
-        var seeds = All.Select(static seed => (int)seed).ToList();
+        var seeds = All.ToList();
         Assert.Distinct(seeds);
-        Assert.Empty(Enumerable.Range(500_001, 26).Except(seeds)); // the first theme, without a gap
+        Assert.Empty(Enumerable.Sequence(500_001UL, 500_026UL, step: 1UL).Except(seeds)); // the first theme, without a gap
     }
 
     [Theory]
@@ -55,7 +55,7 @@ public sealed class CheckedSeedsTests
             .. from seed in All
             let shape = Shape.Draw(seed)
             where isWanted(shape)
-            from fault in FaultSchedule.Draw(seed, shape)
+            from fault in FaultSchedule.Draw(seed % SimulationRun.VariantStep, shape)
             select fault.Kind,
         ];
 

@@ -6,7 +6,7 @@ using Toystore.Node.Runtime;
 namespace Toystore.Node.Clients;
 
 /// <summary>Reads a large value from this node's disk, so that the leader need not send it. Safe to call from any thread.</summary>
-internal sealed class OwnCopies(Replica replica, TimerWheel wheel, TimeProvider time)
+internal sealed class LargeValueReader(Replica replica, TimerWheel wheel, TimeProvider time)
 {
     private volatile Task _overdue = Task.CompletedTask; // the last read that its caller has stopped waiting for
 
