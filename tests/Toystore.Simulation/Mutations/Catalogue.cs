@@ -6,24 +6,24 @@ internal static class Catalogue
     /// <summary>The mutations of all files.</summary>
     public static IReadOnlyList<Mutation> All { get; } =
     [
-        .. new[]
+        .. new IEnumerable<Mutation>[]
         {
-            VersionMutations.All,
-            QuorumMutations.All,
-            ReplicationMutations.All,
-            IdentityMutations.All,
-            ReadMutations.All,
-            WriteMutations.All,
-            PeerMutations.All,
+            WithLocalKeys(VersionMutations.All),
+            WithLocalKeys(QuorumMutations.All),
+            WithLocalKeys(ReplicationMutations.All),
+            WithLocalKeys(IdentityMutations.All),
+            WithLocalKeys(ReadMutations.All),
+            WithLocalKeys(WriteMutations.All),
+            WithLocalKeys(PeerMutations.All),
             MembershipMutations.All,
-            HintMutations.All,
-            RefillMutations.All,
-            RepairMutations.All,
-            FloorMutations.All,
-            MoveMutations.All,
+            WithLocalKeys(HintMutations.All),
+            WithLocalKeys(RefillMutations.All),
+            WithLocalKeys(RepairMutations.All),
+            WithLocalKeys(FloorMutations.All),
+            WithLocalKeys(MoveMutations.All),
             ChangeMutations.All,
             LevelMutations.All,
-            ReplaceMutations.All,
+            WithLocalKeys(ReplaceMutations.All),
             GroupMutations.All,
             CollectionMutations.All,
             PackingMutations.All,
@@ -44,4 +44,8 @@ internal static class Catalogue
             .SelectMany(all => all)
             .Select(FoundLate.Aim),
     ];
+
+    // Local keys take no conditions.
+    private static IEnumerable<Mutation> WithLocalKeys(IEnumerable<Mutation> ofDynamo) =>
+        ofDynamo.Select(static each => each with { NeedsLocalKeys = !each.Name.Contains("condition", StringComparison.Ordinal) });
 }

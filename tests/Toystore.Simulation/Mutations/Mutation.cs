@@ -19,6 +19,9 @@ internal sealed record Mutation(string Name, string Sentence, params IReadOnlyLi
     /// <summary>The first seed of its theme.</summary>
     public int From { get; init; } = 1;
 
+    /// <summary>True if it is hunted with local keys, since the log would hide it (<see cref="SimulationRun.FirstLocal"/>).</summary>
+    public bool NeedsLocalKeys { get; init; }
+
     /// <summary>The seed that found it last (<see cref="FoundLate"/>); null if the first few seeds do.</summary>
     public ulong? FoundIn { get; init; }
 
@@ -29,12 +32,10 @@ internal sealed record Mutation(string Name, string Sentence, params IReadOnlyLi
     public ulong[] Seeds(int count)
     {
         var variants = FoundIn is { } found ? Enumerable.InfiniteSequence(found, SimulationRun.VariantStep).Take(VariantsMax) : [];
-        var first = FoundIn is { } last ? NextAfter(last) : (ulong)From;
+        var shape = FoundIn is { } last ? (last % SimulationRun.VariantStep) + 1 : (ulong)From;
+        var first = shape + (NeedsLocalKeys ? SimulationRun.FirstLocal : 0);
         return [.. variants.Concat(Enumerable.InfiniteSequence(first, step: 1UL)).Take(count)];
     }
-
-    // The first variant of the next shape, with local keys if the seed has them.
-    private static ulong NextAfter(ulong seed) => seed - (seed % SimulationRun.FirstLocal) + (seed % SimulationRun.VariantStep) + 1;
 }
 
 /// <summary>A search and replacement in a source file.</summary>

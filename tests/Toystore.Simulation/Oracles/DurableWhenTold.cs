@@ -53,8 +53,8 @@ internal sealed class DurableWhenTold(IClusterUnderTest cluster, History history
     }
 
     // A coordinator may have replaced a write by the next one before any disk had it. Whoever holds that one has heard of this one, which
-    // the answer names: no dot in its context is higher. The answer of a batch has no context: there it is one of the writes that
-    // the same node had under way with it, for its own clients or for another node.
+    // the answer names: no dot in its context is higher. A Redis reply has no context, and does not say which node has coordinated:
+    // there it is one of the writes that were under way with it.
     private List<Dot> DotsOf(WriteOp write, WriteOutcome.Done done) =>
         write.Dots.Count > 0 ? write.Dots
         : done.Context == default
@@ -63,7 +63,7 @@ internal sealed class DurableWhenTold(IClusterUnderTest cluster, History history
                 .. history
                     .Of(write.Key)
                     .Writes.Where(next => next.IsPending || next.EndedAt >= write.SentAt)
-                    .SelectMany(next => next.Dots.Where(dot => next.Node == write.Node || dot.Actor.Node == DotLedger.IdOf(write.Node))),
+                    .SelectMany(next => next.Dots),
             ]
         : history.ContextOf(write.Key, done.Context) is { } context && context.Highest != default ? WithLater(write, context.Highest)
         : [];
