@@ -125,6 +125,22 @@ internal sealed class Ways(
             ? RecordCommands.ContainerOf(bytes)
             : null;
 
+    public bool TryShowUnlogged(Key key, Container copy)
+    {
+        if (!OutsideVersions.AreIn(copy))
+        {
+            return true;
+        }
+
+        if (!finder.IsOutOfReach)
+        {
+            return false;
+        }
+
+        merged.Note(Slot.Of(key));
+        return true;
+    }
+
     public async ValueTask<bool> TrySyncAsync(ClusterSnapshot cluster, Key key, Deadline deadline) =>
         await SyncAsync(cluster, key, cluster.Ring.QuorumsOf(Slot.Of(key)).Strict.Writes, isStrict: true, deadline) is not Reply.Error;
 

@@ -29,6 +29,12 @@ internal interface IWays
     /// <summary>Returns the log's container of a key; null if there is no answer in time.</summary>
     ValueTask<Container?> ReadLoggedAsync(Key key, Deadline deadline);
 
+    /// <summary>
+    /// Returns false if a copy has a version that the log may lack, and the log is in reach: whoever is shown that copy could then read an
+    /// older one. Without the log, this node's later operations wait for the version instead.
+    /// </summary>
+    bool TryShowUnlogged(Key key, Container copy);
+
     /// <summary>Gives the log what a strict write quorum of a key has. Returns false if there is no answer in time.</summary>
     ValueTask<bool> TrySyncAsync(ClusterSnapshot cluster, Key key, Deadline deadline);
 

@@ -81,6 +81,8 @@ internal sealed partial class Feed
                     await PauseAsync(ReopenPause);
                     break;
                 }
+
+                BeginReads();
             }
 
             if (Close(source, stream) && !IsStopped)

@@ -242,8 +242,10 @@ internal sealed partial class Feed : IBackgroundJob
             Deadline.After(ReadTimeout, _time),
             CancellationToken.None
         );
-        return reading.Container is { } copy && !_own.Local.MayBeExtended(key, copy) ? copy.ForWatches() : null;
+        return reading.Container is { } copy && !_own.Local.MayBeExtended(key, copy) && TryShow(key, copy) ? copy.ForWatches() : null;
     }
+
+    private bool TryShow(Key key, Container copy) => !_current.Now.IsLogged(key) || Ways.TryShowUnlogged(key, copy);
 
     // Requires the lock.
     private void TakeUnconfirmed(Key key)
@@ -257,6 +259,7 @@ internal sealed partial class Feed : IBackgroundJob
         new(
             _own.Local,
             _time,
+            TryShow,
             (change, previousSerial) =>
             {
                 _found.Clear();
@@ -329,30 +332,37 @@ internal sealed partial class Feed : IBackgroundJob
 
     private void BeginReads()
     {
-        while (NextRead() is var (keys, key))
+        while (NextRead() is var (keys, key, wanted))
         {
-            _ = ReadAsync(keys, key);
+            _ = ReadAsync(keys, key, wanted);
         }
     }
 
-    private (FeedKeys Keys, Key Key)? NextRead()
+    private (FeedKeys Keys, Key Key, Container Wanted)? NextRead()
     {
         lock (Lock)
         {
-            if (_readsUnderWay >= ReadsMax || IsStopped || Keys.BeginRead() is not { } key)
+            if (_readsUnderWay >= ReadsMax || IsStopped || Keys.BeginRead() is not var (key, wanted))
             {
                 return null;
             }
 
             _readsUnderWay++;
-            return (Keys, key);
+            return (Keys, key, wanted);
         }
     }
 
-    private async Task ReadAsync(FeedKeys keys, Key key)
+    private async Task ReadAsync(FeedKeys keys, Key key, Container wanted)
     {
         await Task.Yield(); // a read of this node's only copy ends at once, and would start the next one on the same stack
         var read = await ReadAsync(key);
+
+        // Waiting for an owner to bring the log that version would delay the event.
+        if (read is not null && !FeedKeys.Covers(read, wanted) && OutsideVersions.AreIn(wanted) && _current.Now.IsLogged(key))
+        {
+            read = await Ways.TrySyncAsync(_current.Now.For(key), key, Deadline.After(ReadTimeout, _time)) ? await ReadAsync(key) : null;
+        }
+
         lock (Lock)
         {
             _readsUnderWay--;

@@ -14,11 +14,13 @@ namespace Toystore.Node.Watching;
 /// </remarks>
 /// <param name="local">The source of events for states.</param>
 /// <param name="time">The clock.</param>
+/// <param name="tryShow">Returns false for a state that a read must confirm, since the log may lack it.</param>
 /// <param name="report">Takes the state of a key for all watchers, and the serial of its previous report, or 0.</param>
 /// <param name="announce">Takes a keyspace notification.</param>
 internal sealed partial class FeedKeys(
     LocalChanges local,
     TimeProvider time,
+    Func<Key, Container, bool> tryShow,
     Action<WatchEvent.OfKey, long> report,
     Action<KeyEvent> announce
 )
@@ -53,6 +55,9 @@ internal sealed partial class FeedKeys(
     /// <summary>The last reported state of each key that is remembered.</summary>
     public IEnumerable<WatchEvent.OfKey> Reported => _entries.Values.Where(static entry => entry.Known is not null).Select(StateOf);
 
+    /// <summary>True if a state is that of an observation, or a later one.</summary>
+    public static bool Covers(Container? state, Container observed) => state is not null && state.Merge(observed).Digest == state.Digest;
+
     /// <summary>Takes an observation. <paramref name="needed"/>: the number of owners that have to detect a state.</summary>
     public void Take(NodeId from, Observation observation, int needed)
     {
@@ -77,9 +82,18 @@ internal sealed partial class FeedKeys(
         entry.Observations.Add((from, observation.Container));
         foreach (var (_, state) in entry.Observations)
         {
-            if (!Covers(entry.Told, state) && HoldersOf(entry, state) >= needed && !local.MayBeExtended(entry.Key, state))
+            if (Covers(entry.Told, state) || HoldersOf(entry, state) < needed || local.MayBeExtended(entry.Key, state))
+            {
+                continue;
+            }
+
+            if (tryShow(entry.Key, state))
             {
                 ReportState(entry, state);
+            }
+            else
+            {
+                ScheduleRead(entry, state, Serial, TimeSpan.Zero);
             }
         }
 
@@ -127,8 +141,8 @@ internal sealed partial class FeedKeys(
         }
     }
 
-    /// <summary>Returns a key whose read is due, for <see cref="EndRead"/>; null if there is none.</summary>
-    public Key? BeginRead()
+    /// <summary>Returns a key whose read is due, with the state that it should show; null if there is none.</summary>
+    public (Key Key, Container Wanted)? BeginRead()
     {
         if (!_reads.TryPeek(out var entry, out var due) || due > time.GetTimestamp())
         {
@@ -137,7 +151,7 @@ internal sealed partial class FeedKeys(
 
         _reads.Dequeue();
         entry.NeedsRead = false;
-        return entry.Key;
+        return (entry.Key, entry.Wanted!);
     }
 
     /// <summary>Takes the result of such a read; null if it has failed.</summary>
@@ -196,9 +210,6 @@ internal sealed partial class FeedKeys(
 
         return StateOf(entry);
     }
-
-    // True if a state is that of an observation, or a later one.
-    private static bool Covers(Container? state, Container observed) => state is not null && state.Merge(observed).Digest == state.Digest;
 
     private static int HoldersOf(Entry entry, Container state)
     {

@@ -18,7 +18,7 @@ public sealed class CatchUpTests
             {
                 var tag = cluster.KeyOf(1, 2, 3);
                 Array.ForEach([1, 2, 3], owner => cluster.Link(4, owner).Delay = static () => TimeSpan.FromMilliseconds(5));
-                await cluster.PutAsync(1, tag, "ends the waiting polls");
+                await cluster.AskAsync(1, $"set {tag} ends-the-waiting-polls");
                 await cluster.AskAsync(1, "mset" + string.Concat(Enumerable.Range(0, count).Select(index => $" {{{tag}}}{index} v")));
                 Assert.True(reported.Count <= count);
                 Assert.Equal(CatchUp.Complete, await feed.CatchUpAsync());
@@ -42,9 +42,9 @@ public sealed class CatchUpTests
                     cluster.Link(4, owner).Hold();
                 }
 
-                await cluster.PutAsync(1, $"{{{key}}}first", "ends the waiting polls");
+                await cluster.AskAsync(1, $"set {{{key}}}first ends-the-waiting-polls");
                 await cluster.PassAsync(50);
-                await cluster.PutAsync(1, key, "v");
+                await cluster.AskAsync(1, $"set {key} v");
                 await cluster.PassAsync(600);
                 Assert.True(feed.Keys.HasUnreported(key));
 

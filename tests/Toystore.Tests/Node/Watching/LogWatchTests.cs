@@ -24,6 +24,24 @@ public sealed class LogWatchTests
         );
 
     [Fact]
+    public void A_write_from_outside_the_log_is_reported_only_once_a_read_shows_it() =>
+        Run(
+            static async (cluster, key) =>
+            {
+                await cluster.AskAsync(1, $"set {key} old");
+                using var watcher = await TestWatcher.StartAsync(cluster, 4);
+                cluster.Refuse(static (request, _) => request is PeerRequest.RunBatch(var batch) && batch.Span.IndexOf("toy.sync"u8) >= 0);
+                await cluster.PutAsync(cluster.OwnersOf(key)[0], key, "new", w: 1);
+                Assert.Empty(await watcher.TakeAsync());
+                Assert.Equal("old", await cluster.AskAsync(4, $"get {key}"));
+
+                cluster.Heal();
+                Assert.Equal([$"written {key}"], (await watcher.TakeAsync(LogWorld.Settling)).Distinct());
+                Assert.Equal("new", await cluster.AskAsync(4, $"get {key}"));
+            }
+        );
+
+    [Fact]
     public void A_write_from_just_before_a_watch_is_no_change() =>
         Run(
             static async (cluster, key) =>
