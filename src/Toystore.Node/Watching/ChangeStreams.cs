@@ -340,7 +340,9 @@ internal sealed class ChangeStreams(
     // Every write of a collection writes its head, so its elements need no observations.
     private void OnApplied(in AppliedChange change)
     {
-        if (change.Origin is ChangeOrigin.Swept or ChangeOrigin.Purged)
+        // A repair can bring the result of another owner's sweep, before this node has swept the key itself.
+        var removesOnlyHidden = change.Dot == default && change.Showed <= Local.Now;
+        if (change.Origin is ChangeOrigin.Swept or ChangeOrigin.Purged || removesOnlyHidden)
         {
             return;
         }
