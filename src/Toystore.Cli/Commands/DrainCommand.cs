@@ -175,6 +175,10 @@ internal static class DrainCommand
             {
                 yield return $"{member.Id} is already down";
             }
+            else if (hints.Unknown.Contains(member.Id))
+            {
+                yield return $"{member.Id} is still starting";
+            }
             else if (member.Node is { SlotsUnknown: > 0 } node)
             {
                 yield return FormattableString.Invariant(

@@ -57,7 +57,9 @@ internal sealed class WriteOp(int client, int node, Key key, string name) : Oper
     /// context, or under the policy <c>siblings</c>.
     /// </summary>
     public bool IsQuorumRequest =>
-        Group.IsLocal || SkipsLog || (Options.Precondition is null && (Options.W is not null || Seen is not null || !(IsLastWrite || IsOfReplacedKey)));
+        Group.IsLocal
+        || SkipsLog
+        || (Options.Precondition is null && (Options.W is not null || Seen is not null || !(IsLastWrite || IsOfReplacedKey)));
 
     /// <summary>True if the log's leader has made it, and so no copy need have it yet.</summary>
     public bool IsOfLog => !IsQuorumRequest && Dots.TrueForAll(static dot => dot.Actor.Node == default);

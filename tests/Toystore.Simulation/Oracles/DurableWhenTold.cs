@@ -58,13 +58,7 @@ internal sealed class DurableWhenTold(IClusterUnderTest cluster, History history
     private List<Dot> DotsOf(WriteOp write, WriteOutcome.Done done) =>
         write.Dots.Count > 0 ? write.Dots
         : done.Context == default
-            ?
-            [
-                .. history
-                    .Of(write.Key)
-                    .Writes.Where(next => next.IsPending || next.EndedAt >= write.SentAt)
-                    .SelectMany(next => next.Dots),
-            ]
+            ? [.. history.Of(write.Key).Writes.Where(next => next.IsPending || next.EndedAt >= write.SentAt).SelectMany(next => next.Dots)]
         : history.ContextOf(write.Key, done.Context) is { } context && context.Highest != default ? WithLater(write, context.Highest)
         : [];
 

@@ -49,7 +49,14 @@ internal sealed record NamedTheme(string Name, ulong First, ulong Rest, ulong Tw
         new("region-changes", 37_500_000, Rest: 3, Twice: 1, Basic: 1, "regions that change, or are lost"),
         new("stalls", 38_500_000, Rest: 4, Twice: 1, Basic: 1, "slow nodes, and one cut link"),
         new("logs", 39_500_000, Rest: 6, Twice: 1, Basic: 1, "logs that lose their ends"),
-        new("local", SimulationRun.FirstLocal + 500_001, Rest: 12, Twice: 1, Basic: 1, "faults of all kinds, with local keys: Dynamo alone"),
+        new(
+            "local",
+            SimulationRun.FirstLocal + 500_001,
+            Rest: 12,
+            Twice: 1,
+            Basic: 1,
+            "faults of all kinds, with local keys: Dynamo alone"
+        ),
         new("local-moves", SimulationRun.FirstLocal + 1_500_000, Rest: 1, Twice: 0, Basic: 1, "nodes that come and go, with local keys"),
         new("local-batches", SimulationRun.FirstLocal + 13_500_000, Rest: 3, Twice: 0, Basic: 1, "pipelines that replace local keys"),
     ];

@@ -55,7 +55,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
             WorkKind.Together => TogetherAsync(node, key),
             WorkKind.Clear => WriteAsync(node, key, null, isDelete: true),
             WorkKind.Delete when seen is not null || isLastWrite => WriteAsync(node, key, seen, isDelete: true),
-                        WorkKind.IfUnchanged when seen is not null && takesConditions => WriteAsync(
+            WorkKind.IfUnchanged when seen is not null && takesConditions => WriteAsync(
                 node,
                 key,
                 seen,
@@ -64,7 +64,12 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
             ),
             WorkKind.Replace or WorkKind.IfUnchanged when seen is not null => WriteAsync(node, key, seen),
             WorkKind.IfAbsent when !isLastWrite && takesConditions => WriteAsync(node, key, null, precondition: new Precondition.Absent()),
-            WorkKind.IfPresent when !isLastWrite && takesConditions => WriteAsync(node, key, null, precondition: new Precondition.Present()),
+            WorkKind.IfPresent when !isLastWrite && takesConditions => WriteAsync(
+                node,
+                key,
+                null,
+                precondition: new Precondition.Present()
+            ),
             WorkKind.Put or WorkKind.IfAbsent or WorkKind.IfPresent => WriteAsync(node, key, null),
             _ => ReadAsync(node, key), // what needs a context needs a read first
         };

@@ -25,12 +25,15 @@ internal static class Topologies
 
     /// <summary>A cluster of this shape, as its first node is set up.</summary>
     public static NodeSetup Of(Shape shape) =>
-        Made.GetOrAdd((shape.Members, shape.Zones, shape.N, shape.R, shape.W, shape.Replaces, shape.Counters is not null, shape.HasLocalKeys), key =>
-        {
-            var setup = OptionsReader.Read(OptionsOf(shape), out var problems)
-                ?? throw new InvalidOperationException(string.Join(" ", problems));
-            return key.HasLocalKeys ? new NodeSetup(setup.Self, WithLocalKeys(setup.Topology)) : setup;
-        });
+        Made.GetOrAdd(
+            (shape.Members, shape.Zones, shape.N, shape.R, shape.W, shape.Replaces, shape.Counters is not null, shape.HasLocalKeys),
+            key =>
+            {
+                var setup = OptionsReader.Read(OptionsOf(shape), out var problems)
+                    ?? throw new InvalidOperationException(string.Join(" ", problems));
+                return key.HasLocalKeys ? new NodeSetup(setup.Self, WithLocalKeys(setup.Topology)) : setup;
+            }
+        );
 
     /// <summary>How a node is set up that joins it, and was told where the founders are.</summary>
     public static NodeSetup JoinerOf(Shape shape, int index) =>

@@ -114,9 +114,9 @@ public sealed class SeedTests
     // A campaign proves little unless every kind of outcome occurs.
     [Fact]
     [FullCheck]
-    public void In_twelve_seeds_writes_end_in_every_way_and_reads_find_something_or_fail()
+    public void In_sixteen_seeds_writes_end_in_every_way_and_reads_find_something_or_fail()
     {
-        var runs = Enumerable.Range(1, 12).Select(seed => SimulationRun.Run((ulong)seed).Figures).ToList();
+        var runs = Enumerable.Range(1, 16).Select(seed => SimulationRun.Run((ulong)seed).Figures).ToList();
         var done = runs.Sum(run => run.Done);
         var notDone = runs.Sum(run => run.NotDone);
         var unknown = runs.Sum(run => run.Unknown);
@@ -160,6 +160,14 @@ public sealed class SeedTests
     [Fact]
     public void A_raise_to_the_log_waits_for_a_member_while_another_is_being_refilled() =>
         AssertPasses(105_501_232, reaches: ["has taken over from the ballots"]);
+
+    [Fact]
+    public void A_raise_to_the_log_does_not_count_on_a_member_that_is_still_starting() =>
+        AssertPasses(5_522_086, reaches: ["is no longer away", "has taken over from the ballots"], faults: [1, 2, 3, 13, 15]);
+
+    [Fact]
+    public void A_watcher_gets_the_value_that_a_stand_in_has_delivered() =>
+        AssertPasses(27_517_537, reaches: ["is told Done of v244", "now belong to their owners"]);
 
     [Fact]
     public void A_SET_that_the_log_has_made_is_no_fallback_although_its_node_has_counted_one() =>

@@ -103,6 +103,7 @@ public sealed class DrainCommandTests
     [Theory]
     [InlineData("false", "alive", 0, NoHints, "n3 is already down")]
     [InlineData("true", "dead", 0, NoHints, "n3 is already down")]
+    [InlineData("true", "alive", 0, """{"kept":[],"unknown":["n3"]}""", "n3 is still starting")]
     [InlineData("true", "alive", 70, NoHints, "n3 is still restoring 70 slots that its disk lost")]
     [InlineData(
         "true",
