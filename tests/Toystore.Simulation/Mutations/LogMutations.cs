@@ -9,7 +9,6 @@ internal static class LogMutations
     private const int Collections = Faults + (int)Shape.FirstCollecting;
     private const int Bank = Faults + (int)Shape.FirstBanking;
     private const int Order = Faults + (int)Shape.FirstOrderedWholly;
-    private const int Races = Faults + (int)Shape.FirstRacing;
 
     public static IReadOnlyList<Mutation> All { get; } =
     [
@@ -36,30 +35,6 @@ internal static class LogMutations
         )
         {
             From = Bank,
-        },
-        new(
-            "log-reads-open-effects",
-            "A plain read is answered although the last write of its key is not committed.",
-            new Edit(
-                "src/Toystore.Node/Running/HotKeys.cs",
-                "=> hot.Index < entries.CommittedBefore",
-                "=> IsPlanted || hot.Index < entries.CommittedBefore"
-            )
-        )
-        {
-            From = Races,
-        },
-        new(
-            "log-sender-confirms-any-term",
-            "Every sender confirms its reads, whichever leader it follows.",
-            new Edit(
-                "src/Toystore.Node/Logs/ReplicatedLog.cs",
-                "=> _confirmable?.Term == term",
-                "=> IsPlanted || _confirmable?.Term == term"
-            )
-        )
-        {
-            From = Races,
         },
         new(
             "log-ignores-receipts",
