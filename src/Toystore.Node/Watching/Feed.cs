@@ -360,7 +360,8 @@ internal sealed partial class Feed : IBackgroundJob
         // Waiting for an owner to bring the log that version would delay the event.
         if (read is not null && !FeedKeys.Covers(read, wanted) && OutsideVersions.AreIn(wanted) && _current.Now.IsLogged(key))
         {
-            read = await Ways.TrySyncAsync(_current.Now.For(key), key, Deadline.After(ReadTimeout, _time)) ? await ReadAsync(key) : null;
+            var isSynced = await Ways.TrySyncAsync(_current.Now.For(key), key, Deadline.After(ReadTimeout, _time));
+            read = (isSynced ? await ReadAsync(key) : null) ?? read;
         }
 
         lock (Lock)
@@ -368,7 +369,7 @@ internal sealed partial class Feed : IBackgroundJob
             _readsUnderWay--;
             if (keys == Keys)
             {
-                keys.EndRead(key, read);
+                keys.EndRead(key, wanted, read);
             }
 
             // The key may have expired, which only the log can confirm.

@@ -151,11 +151,12 @@ internal sealed partial class FeedKeys(
 
         _reads.Dequeue();
         entry.NeedsRead = false;
+        entry.OpenAfterRead = long.MaxValue;
         return (entry.Key, entry.Wanted!);
     }
 
-    /// <summary>Takes the result of such a read; null if it has failed.</summary>
-    public void EndRead(Key key, Container? read)
+    /// <summary>Takes the state that such a read was to show, and its result; null if it has failed.</summary>
+    public void EndRead(Key key, Container wanted, Container? read)
     {
         var entry = EntryOf(key);
         if (read is not null)
@@ -172,7 +173,15 @@ internal sealed partial class FeedKeys(
             return;
         }
 
-        var pause = entry.NeedsRead ? TimeSpan.Zero : ObservationWait * ++entry.Tries;
+        // A busy key may always have a later write to read, which must hold up neither its events nor the cursors.
+        var hasSucceeded = read is not null && Covers(entry.Told, wanted);
+        if (hasSucceeded)
+        {
+            entry.Tries = 0;
+            entry.OpenSince = entry.OpenAfterRead;
+        }
+
+        var pause = hasSucceeded || entry.NeedsRead ? TimeSpan.Zero : ObservationWait * ++entry.Tries;
         _reads.Enqueue(entry, Deadline.After(pause < RetryPauseMax ? pause : RetryPauseMax, time).Timestamp);
     }
 
@@ -257,6 +266,7 @@ internal sealed partial class FeedKeys(
         }
 
         entry.OpenSince = Math.Min(entry.OpenSince, serial);
+        entry.OpenAfterRead = Math.Min(entry.OpenAfterRead, serial);
     }
 
     private void ReportState(Entry entry, Container state)
@@ -297,6 +307,8 @@ internal sealed partial class FeedKeys(
         public bool IsInDoubt { get; set; } // until such a read has ended
 
         public long OpenSince { get; set; } // the serial of the oldest observation that waits for a read
+
+        public long OpenAfterRead { get; set; } // the same, among those that have come since the last read began
 
         public int Tries { get; set; }
 

@@ -166,10 +166,6 @@ public sealed class SeedTests
         AssertPasses(5_522_086, reaches: ["is no longer away", "has taken over from the ballots"], faults: [1, 2, 3, 13, 15]);
 
     [Fact]
-    public void A_watcher_gets_the_value_that_a_stand_in_has_delivered() =>
-        AssertPasses(27_517_537, reaches: ["is told Done of v244", "now belong to their owners"]);
-
-    [Fact]
     public void A_SET_that_the_log_has_made_is_no_fallback_although_its_node_has_counted_one() =>
         AssertPasses(35_507_007, reaches: ["is told Done of v827"]);
 

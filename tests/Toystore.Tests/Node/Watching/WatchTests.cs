@@ -70,6 +70,60 @@ public sealed class WatchTests
             Assert.Equal([$"written {key}"], await watcher.TakeAsync(400));
         });
 
+    // Seed 27517537 found this, with a write that a stand-in had delivered.
+    [Fact]
+    public void A_read_shows_a_reported_write_although_its_owners_have_yet_to_bring_it_to_the_log() =>
+        Run(async cluster =>
+        {
+            var key = cluster.KeyOf(1, 2, 3);
+            await cluster.AskAsync(4, $"append {key} older");
+            var context = TestCluster.ContextOf(await cluster[1].GetAsync(key));
+            using var watcher = await TestWatcher.StartAsync(cluster, 4);
+            await watcher.TakeAsync(1000);
+            Array.ForEach([1, 2, 3], owner =>
+                cluster.Link(owner, 0).DelayOf = static request => TimeSpan.FromSeconds(request is PeerRequest.RunBatch ? 1 : 0)
+            );
+            _ = cluster[1].PutAsync(key, TestCluster.Value("new"), new WriteOptions { Context = context, W = 2 }).AsTask();
+            Assert.Equal([$"written {key}"], await watcher.TakeAsync(100));
+            Assert.Equal("3", await cluster.AskAsync(4, $"strlen {key}"));
+        });
+
+    [Fact]
+    public void Steady_quorum_writes_of_a_key_do_not_delay_its_events() =>
+        Run(async cluster =>
+        {
+            var key = cluster.KeyOf(1, 2, 3);
+            cluster.Link(4, 0).Distance = TimeSpan.FromMilliseconds(20); // the leader's answers lag behind the observations
+            using var watcher = await TestWatcher.StartAsync(cluster, 4);
+            ContextToken? context = null;
+            for (var period = 0; period < 10; period++)
+            {
+                for (var write = 0; write < 20; write++)
+                {
+                    context = await cluster.PutAsync(1, key, "v", context, w: 2);
+                    await cluster.PassAsync(10);
+                }
+
+                Assert.NotEmpty(await watcher.TakeAsync(0));
+            }
+        });
+
+    [Fact]
+    public void A_write_that_only_a_dead_owner_has_does_not_hide_later_writes_of_its_key() =>
+        Run(async cluster =>
+        {
+            var key = cluster.KeyOf(1, 2, 3);
+            using var watcher = await TestWatcher.StartAsync(cluster, 0);
+            cluster.Crash(2);
+            Array.ForEach([0, 3, 4], other => cluster.Link(1, other).Hold());
+            _ = cluster[1].PutAsync(key, TestCluster.Value("lost"), new WriteOptions { Policy = ConflictPolicy.Siblings }).AsTask();
+            Assert.Empty(await watcher.TakeAsync(100));
+            cluster.Crash(1);
+            await watcher.TakeAsync(5000);
+            await cluster.AskAsync(0, $"set {key} later");
+            Assert.Equal([$"written {key}"], await watcher.TakeAsync(10_000));
+        });
+
     [Fact]
     public void A_cursor_does_not_pass_a_write_that_waits_for_its_read() =>
         Run(async cluster =>
