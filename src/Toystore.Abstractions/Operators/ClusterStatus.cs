@@ -254,6 +254,10 @@ public sealed record NodeStatus(
     /// <summary>The newest cluster level that the node's release knows.</summary>
     public int Level { get; init; }
 
+    /// <summary>True until the node has read which data its disk lacks. Before that, <see cref="SlotsUnknown"/> is 0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsStarting { get; init; }
+
     /// <summary>True while the node asks its clients to go elsewhere (<see cref="INodeDrain"/>).</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsDraining { get; init; }

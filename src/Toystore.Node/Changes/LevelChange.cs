@@ -122,10 +122,10 @@ internal sealed class LevelChange(TopologyAgreement agreement, Func<IClusterView
             return null;
         }
 
-        // A member that lacks some of its copies cannot answer in the place of one that is away. One that is still starting, and so
-        // has not loaded its hints, cannot say yet what it lacks.
+        // A member that lacks some of its copies cannot answer in the place of one that is away. One that is still starting
+        // cannot say yet what it lacks.
         var refilling = status
-            .Members.Where(static member => member.Node is { SlotsUnknown: > 0 } or { Hints: null })
+            .Members.Where(static member => member.Node is { SlotsUnknown: > 0 } or { IsStarting: true })
             .Select(static member => member.Id);
         return !new FirstVoters(agreement.Edition!.Topology, without).CanOpenWithout([.. unready, .. refilling])
             ? $"{opening} Without {string.Join(", ", unready)}, too few nodes are left for the log, or to answer for some keys. Start more of them. If they are gone for good, remove them with the old release first."

@@ -216,6 +216,7 @@ internal sealed class NodeLifetime : IAsyncDisposable
     private NodeStatus WaitingStatus() =>
         OperatorParts.BaseStatus(_seams, _options, _started, new NodeCounters(), () => Agreement.Problem ?? "The node is starting.") with
         {
+            IsStarting = true,
             CannotWrite = true,
             Settings = _options.SharedValues(Agreement.Edition?.Topology),
         };

@@ -138,6 +138,7 @@ internal sealed class OperatorParts
             SlowWriteSeconds = Disk.SlowestWrite.TotalSeconds,
             HasSlowDisk = Disk.IsSlow,
             HasFullDisk = seams.Store.Writable == StoreWrite.Full,
+            IsStarting = !_copies.Floors.IsLoaded,
             IsDraining = seams.IsDraining(),
             CannotWrite = seams.CannotWrite(),
             Sentinel = seams.SentinelAddress(),
