@@ -19,7 +19,7 @@ internal static class WatchMutations
             new(
                 "told-at-first-observation",
                 "A change is reported when one owner has observed it.",
-                new Edit(Keys, "HoldersOf(entry, state) >= needed", "HoldersOf(entry, state) >= (IsPlanted ? 1 : needed)")
+                new Edit(Keys, "HoldersOf(entry, state) < needed", "HoldersOf(entry, state) < (IsPlanted ? 1 : needed)")
             ),
             new(
                 "lone-observation-not-read",

@@ -30,6 +30,7 @@ public sealed class FullDiskTests
         {
             await AskAsync(cluster, "sadd {t}set a b c; rpush {t}list a b c; hset {t}hash a 1; set {t}string v");
             FillDisks(cluster);
+            await cluster.PassAsync(1000); // until the leader has heard of it
             Assert.Equal(
                 "1; a; 1; 1; v",
                 await AskAsync(cluster, "srem {t}set a; lpop {t}list; del {t}hash; expire {t}set 100; getdel {t}string")
