@@ -13,12 +13,12 @@ internal static class ScaleOut
     private const int PortsOfCluster = 40;
     private const int Keys = 100_000;
     private const int Pipeline = 16;
-    private const int WarmUps = 2;
     private const int RequestsPerScript = 100;
     private const string Timeout = "20s"; // many nodes that still compile their code share a few cores
 
     private static readonly string[] Incr = ["INCR", "counter:__rand_int__"];
     private static readonly string[] Set = ["SET", "key:__rand_int__", new('x', 100)];
+    private static readonly string[] Get = ["GET", "key:__rand_int__"];
     private static readonly string[] Script =
     [
         "EVAL",
@@ -29,12 +29,19 @@ internal static class ScaleOut
     ];
 
     // Scripts come last, since the loans that they cause outlast them.
-    private static readonly Load[] Loads = [new("SET", Set), new("INCR", Incr), new("INCR and scripts", Incr, HasScripts: true)];
+    private static readonly Load[] Loads =
+    [
+        new("SET", Set),
+        new("GET", Get),
+        new("INCR", Incr),
+        new("INCR and scripts", Incr, HasScripts: true),
+    ];
 
     public static Task<int> RunAsync(TextWriter output, string[] args)
     {
         var requests = BenchOptions.Count("--requests", 20_000, "The requests that each node gets in one run.");
-        var rounds = BenchOptions.Count("--rounds", 3, $"The runs of each load at each cluster, after {WarmUps} to warm up.");
+        var rounds = BenchOptions.Count("--rounds", 3, "The runs of each load at each cluster.");
+        var warmUps = BenchOptions.Count("--warm-ups", 10, "The runs before those, which do not count.");
         var order = new Option<string>("--order") { Description = "The clusters' setting.", DefaultValueFactory = static _ => "slot" };
         var builds = BenchOptions.Builds();
         var sizes = BenchOptions.Sizes(3, 9);
@@ -43,6 +50,7 @@ internal static class ScaleOut
         {
             requests,
             rounds,
+            warmUps,
             order.AcceptOnlyFromAmong("slot", "all"),
             builds,
             sizes,
@@ -72,7 +80,14 @@ internal static class ScaleOut
 
                     foreach (var load in Loads.Where(load => parsed.GetRequiredValue(only).Contains(load.Name)))
                     {
-                        await CompareAsync(output, clusters, load, parsed.GetValue(requests), parsed.GetValue(rounds));
+                        await CompareAsync(
+                            output,
+                            clusters,
+                            load,
+                            parsed.GetValue(requests),
+                            parsed.GetValue(warmUps),
+                            parsed.GetValue(rounds)
+                        );
                     }
                 }
                 finally
@@ -92,11 +107,12 @@ internal static class ScaleOut
         List<(string Name, BenchCluster Nodes)> clusters,
         Load load,
         int requests,
+        int warmUps,
         int rounds
     )
     {
         var runs = clusters.ConvertAll(static _ => new List<double[]>());
-        for (var round = 0; round < WarmUps + rounds; round++)
+        for (var round = 0; round < warmUps + rounds; round++)
         {
             foreach (var (index, (_, cluster)) in clusters.Index())
             {
@@ -106,11 +122,11 @@ internal static class ScaleOut
 
         foreach (var ((name, _), all) in clusters.Zip(runs))
         {
-            var warm = all[WarmUps..];
+            var warm = all[warmUps..];
             var busiest = BenchCluster.Median(warm.Select(static nodes => nodes.Max()));
             var share = BenchCluster.Median(warm.Select(static nodes => nodes.Max() / nodes.Sum()));
             output.WriteLine(
-                FormattableString.Invariant($"{load.Name}, {name}: {busiest:0.0} µs at the busiest node, {share:0.00} of all nodes' time")
+                FormattableString.Invariant($"{load.Name}, {name}: {busiest:0.00} µs at the busiest node, {share:0.00} of all nodes' time")
             );
         }
     }

@@ -25,8 +25,8 @@ internal enum Verdict
 
 /// <summary>
 /// Decides where a call goes, and tells a node's trouble from a call's (docs/protocols/calls.md, "Where a call goes"). A call tries the
-/// owners of its key, then the listed nodes, then the other members: first those that are ready, then those that are avoided, and never
-/// one that is silent. Safe to use from any thread.
+/// leader and the owners of its key, then the listed nodes, then the other members: first those that are ready, then those that are
+/// avoided, and never one that is silent. Safe to use from any thread.
 /// </summary>
 internal sealed class CallRouter : INodeEvents, IDisposable
 {
@@ -79,6 +79,11 @@ internal sealed class CallRouter : INodeEvents, IDisposable
         }
 
         var owners = OwnersOf(call);
+        if (owners.Leader is { } leader && GoesToLeader(call, leader, tried))
+        {
+            return leader;
+        }
+
         if (call.Shared is { SuitsAnyOwner: true } && !call.MayBlock && FindPreferred(owners.Up, tried) is { } preferred)
         {
             return preferred;
@@ -227,6 +232,17 @@ internal sealed class CallRouter : INodeEvents, IDisposable
 
     private static bool LacksQuorum(Sent result, TimeSpan took) =>
         Replies.IsStale(result) || (result is Sent.Answered({ IsRefusal: true, Problem.Name: "unavailable" }) && took < RetryBudget.Quick);
+
+    // Any other node would pass the call on to the leader.
+    private bool GoesToLeader(in Call call, NodeLink leader, List<NodeLink>? tried) =>
+        call.Shared
+            is { SuitsAnyOwner: true }
+                or SharedCall.Commands
+                or SharedCall.Write { Options: { DependsOnValue: true } or { Context: null, W: null } }
+        && !call.MayBlock
+        && !Nodes.IsLocal(call.Key)
+        && Suits(leader, NodeState.Ready, tried)
+        && leader.Sharing.HasFewerCallsThan(SharedCall.UnderwayMax);
 
     private SlotOwners OwnersOf(in Call call) => call.Key.Length > 0 ? Nodes.OwnersOf(Slot.Of(call.Key)) : SlotOwners.Unknown;
 

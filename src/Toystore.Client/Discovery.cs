@@ -98,6 +98,7 @@ internal sealed class Discovery(CallRouter router, TimeSpan interval)
             return;
         }
 
+        router.Nodes.UseLocal(status.LocalPrefixes ?? []);
         Address[] wanted = [.. ring.Members.Select(member => AddressOf(status.Cluster, member, source.Scheme)).OfType<Address>()];
         List<Address> unverified;
         lock (_lock)

@@ -1,3 +1,4 @@
+using System.Text;
 using Toystore.Core.Placement;
 
 namespace Toystore.Client;
@@ -10,6 +11,9 @@ internal sealed record SlotOwners(NodeLink[] Up, NodeLink[] Down, int Count)
 {
     /// <summary>The owners while the ring is not known.</summary>
     public static readonly SlotOwners Unknown = new([], [], 0);
+
+    /// <summary>The node that runs the slot's commands; null unless it is known, and up.</summary>
+    public NodeLink? Leader { get; init; }
 }
 
 /// <summary>The nodes that a client knows: the listed ones, and the members that it has discovered. Safe to use from any thread.</summary>
@@ -19,6 +23,7 @@ internal sealed class KnownNodes : IDisposable
     private readonly Lock _lock = new(); // guards the replacing of the two arrays, and _isDisposed
     private volatile NodeLink[] _discovered = [];
     private volatile SlotOwners[]? _owners;
+    private volatile byte[][] _localPrefixes = [];
     private bool _isDisposed;
 
     /// <summary>Begins with the listed nodes.</summary>
@@ -39,6 +44,23 @@ internal sealed class KnownNodes : IDisposable
 
     /// <summary>Returns the owners of a slot.</summary>
     public SlotOwners OwnersOf(Slot slot) => _owners?[slot.Index] ?? SlotOwners.Unknown;
+
+    /// <summary>True for a local key, which no leader serves.</summary>
+    public bool IsLocal(Key key)
+    {
+        foreach (var prefix in _localPrefixes)
+        {
+            if (key.Span.StartsWith(prefix))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Replaces the prefixes of local keys.</summary>
+    public void UseLocal(IEnumerable<string> prefixes) => _localPrefixes = [.. prefixes.Select(Encoding.UTF8.GetBytes)];
 
     /// <summary>Replaces the members and the owners. Calls that are under way at a former member go on.</summary>
     /// <param name="ring">The ring, as a node has reported it.</param>
@@ -86,7 +108,10 @@ internal sealed class KnownNodes : IDisposable
             var byIsUp = range.Owners.Where(members.ContainsKey).ToLookup(up.Contains, id => members[id]);
             Array.Fill(
                 owners,
-                new SlotOwners([.. byIsUp[true]], [.. byIsUp[false]], range.Owners.Count),
+                new SlotOwners([.. byIsUp[true]], [.. byIsUp[false]], range.Owners.Count)
+                {
+                    Leader = range.Leader is { } leader && up.Contains(leader) ? members.GetValueOrDefault(leader) : null,
+                },
                 range.First,
                 range.Last - range.First + 1
             );

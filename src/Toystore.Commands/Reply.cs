@@ -111,6 +111,18 @@ internal abstract record Reply
         public static readonly SendAlone Instance = new();
     }
 
+    /// <summary>The log lacks the command's slot, which is at the other of the two logs that may hold it.</summary>
+    public sealed record SendElsewhere : Skipped
+    {
+        public static readonly SendElsewhere Instance = new();
+    }
+
+    /// <summary>The command needs more than the slots of one set log, so only the main log can run it.</summary>
+    public sealed record SendToMain : Skipped
+    {
+        public static readonly SendToMain Instance = new();
+    }
+
     /// <summary>A marker, for the node that has sent a read, that one owner has answered it without a quorum.</summary>
     public sealed record Stale(Reply Answer) : Reply;
 

@@ -32,6 +32,9 @@ public sealed partial class ToystoreNode
     /// <summary>The Sentinel's listening port minus the Redis listening port; null without a Sentinel.</summary>
     internal int? SentinelPortOffset { get; set; }
 
+    /// <summary>True if the slots have several leaders, under <c>order slot</c>.</summary>
+    internal bool HasSetLogs => _node?.Engine is { Snapshot.HasSetLogs: true };
+
     private bool IsWitness => _node?.Engine is { Snapshot.IsWitness: true };
 
     // The engine, if it takes clients' requests for keys.

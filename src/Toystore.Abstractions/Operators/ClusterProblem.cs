@@ -16,6 +16,9 @@ public sealed record ClusterProblem(string Kind, IReadOnlyList<string> Nodes, st
     /// <summary>Owners store the log's records so slowly that writes wait.</summary>
     public const string LaggingOwners = "lagging-owners";
 
+    /// <summary>The main log's leader limits the rate of the whole cluster, and other members could take work from it.</summary>
+    public const string BusyLeader = "busy-leader";
+
     /// <summary>A member's clock is beyond the allowed skew. The cluster is not <see cref="ClusterStatus.Healthy"/>.</summary>
     public const string ClockSkew = "clock-skew";
 

@@ -290,6 +290,10 @@ public sealed record NodeStatus(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? LaggingOwners { get; init; }
 
+    /// <summary>The share of the last ten seconds that the main log's thread has spent leading, from 0 to 1; null at a follower.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public double? LeaderLoad { get; init; }
+
     /// <summary>The node's part of <see cref="HintsReport.SecondsBehind"/>: on itself, and as the leader on all owners.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, double>? SecondsBehind { get; init; }
@@ -416,6 +420,10 @@ public sealed record SlotRange(int First, int Last, IReadOnlyList<string> Owners
 {
     /// <summary>The owners after the move that is under way; null if the slots do not move.</summary>
     public IReadOnlyList<string>? Becoming { get; init; }
+
+    /// <summary>The id of the member that usually runs the commands of these slots; null if none is known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Leader { get; init; }
 }
 
 /// <summary>The hints that wait for their owners, as <c>toystore hints</c> and <c>GET /v1/cluster/hints</c> show them.</summary>

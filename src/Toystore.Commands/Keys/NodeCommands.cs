@@ -69,6 +69,9 @@ internal static class NodeCommands
     /// <summary><c>toy.resume ID</c> ends that pause. Returns a null unless it has lasted until now.</summary>
     public const string Resume = "toy.resume";
 
+    /// <summary><c>toy.trade TRANSFER</c> lends slots to a set log, and returns the transfer of those that it gives back.</summary>
+    public const string Trade = "toy.trade";
+
     /// <summary>The length of the longest name of a channel or a pattern, in bytes. Matching takes time that grows with both.</summary>
     public const int ChannelBytesMax = 4096;
 
@@ -88,6 +91,7 @@ internal static class NodeCommands
                         OfSlot(Barrier, 1),
                         OfSlot(Pause, 2),
                         OfSlot(Resume, 2),
+                        OfSlot(Trade, 2),
                         Reads(Read, -3, static (_, request) => Errors.Unknown(request)),
                         Atomic(Write, 3, static (_, request) => Errors.Unknown(request)),
                         Atomic(Settle, 2, SettleHead),

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Toystore.Core.Logs;
 
 namespace Toystore.Core.Placement;
@@ -24,6 +25,13 @@ internal readonly record struct ClusterSettings(CommandOrder Order, WithoutMajor
     /// <summary>The voters of the cluster's log; null below level 8.</summary>
     internal Electorate? Electorate { get; init; }
 
+    /// <summary>The logs beside the main one; none unless the order is, or has just been, <see cref="CommandOrder.Slot"/>.</summary>
+    internal ImmutableArray<SetLog> SetLogs
+    {
+        get => field.IsDefault ? [] : field;
+        init => field = value.IsEmpty ? default : value; // so that settings without them equal the default
+    }
+
     /// <summary>True if each setting has one of its defined values.</summary>
     internal bool IsValid => Enum.IsDefined(Order) && Enum.IsDefined(WithoutMajority) && RedisMode is >= 0 and <= 2;
 }
@@ -31,7 +39,7 @@ internal readonly record struct ClusterSettings(CommandOrder Order, WithoutMajor
 /// <summary>The scope in which a command of several keys is atomic, and in which a connection's commands keep their order.</summary>
 public enum CommandOrder
 {
-    /// <summary>Each slot by itself, but for transactions and scripts. This release runs it as <see cref="All"/>.</summary>
+    /// <summary>Each slot by itself, but for transactions and scripts. More nodes then serve more.</summary>
     Slot,
 
     /// <summary>All slots, as on one Redis server.</summary>

@@ -247,6 +247,7 @@ internal sealed class Progress
                     member.Phase == MemberPhase.Leaving
                     && !holders.Contains(member.Id)
                     && _last.Settings.Electorate?.Electors.Contains(member.Id) != true
+                    && !_last.Settings.SetLogs.Any(log => log.Electorate.Electors.Contains(member.Id))
                     && _facts.Emptied.Contains(member.Id)
                     && _facts.AsOf.Number >= _last.SinceOf(member.Id)
                 )

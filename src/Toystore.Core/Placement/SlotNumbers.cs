@@ -53,6 +53,15 @@ internal sealed class SlotNumbers
         return below;
     }
 
+    /// <summary>Raises each slot's number to the one in another table.</summary>
+    public void Raise(SlotNumbers other)
+    {
+        for (var index = 0; index < Slot.Count; index++)
+        {
+            _numbers[index] = Math.Max(_numbers[index], other._numbers[index]);
+        }
+    }
+
     /// <summary>Writes each run of equal numbers as the number and its repetitions.</summary>
     public void Write(ByteWriter to)
     {

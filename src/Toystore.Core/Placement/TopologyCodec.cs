@@ -24,6 +24,7 @@ internal static class TopologyCodec
     private const byte WithCaches = 128;
     private const byte WithRegions = 64;
     private const byte WithLog = 32;
+    private const byte WithSetLogs = 16;
     private const int RedisModeUnit = 16;
 
     /// <summary>Returns the canonical encoding.</summary>
@@ -108,10 +109,20 @@ internal static class TopologyCodec
     {
         writer.U8((byte)((int)settings.Order + (settings.RedisMode * RedisModeUnit)));
         var sections = (settings.Caches.IsEmpty ? 0 : WithCaches) | (regions.IsNone ? 0 : WithRegions);
+        sections |= settings.SetLogs.IsEmpty ? 0 : WithSetLogs;
         writer.U8((byte)((int)settings.WithoutMajority | sections | (settings.Electorate is null ? 0 : WithLog)));
         if (settings.Electorate is { } electorate)
         {
             writer.Electorate(electorate);
+        }
+
+        if (!settings.SetLogs.IsEmpty)
+        {
+            writer.Count(settings.SetLogs.Length);
+            foreach (var log in settings.SetLogs)
+            {
+                log.Write(writer);
+            }
         }
 
         if (!settings.Caches.IsEmpty)
@@ -129,12 +140,17 @@ internal static class TopologyCodec
     {
         var (redisMode, order) = Math.DivRem((int)reader.U8(), RedisModeUnit);
         var bits = reader.U8();
-        var settings = new ClusterSettings((CommandOrder)order, (WithoutMajority)(bits & ~(WithCaches | WithRegions | WithLog)))
+        var settings = new ClusterSettings(
+            (CommandOrder)order,
+            (WithoutMajority)(bits & ~(WithCaches | WithRegions | WithLog | WithSetLogs))
+        )
         {
             RedisMode = redisMode,
             Electorate = (bits & WithLog) == 0 ? null : reader.Electorate(),
+            SetLogs = (bits & WithSetLogs) == 0 ? [] : [.. reader.Items(reader.Count(bytesEach: 20), SetLog.Read)],
             Caches = (bits & WithCaches) == 0 ? CacheMarks.None : CacheMarks.Read(ref reader),
         };
+        reader.Require(settings.SetLogs.DistinctBy(static log => log.Id).Count() == settings.SetLogs.Length);
         return (settings, (bits & WithRegions) == 0 ? RegionLayout.None : RegionLayout.Read(ref reader));
     }
 

@@ -46,6 +46,17 @@ internal static class VoterChoice
             Former = [.. present.Groups],
         };
 
+    /// <summary>Returns a topology in whose logs no removed member votes.</summary>
+    public static Topology WithoutRemoved(Topology topology)
+    {
+        var settings = topology.Settings;
+        var setLogs = settings.SetLogs.Select(log => log with { Electorate = WithoutRemoved(log.Electorate, topology) }).ToList();
+        var main = settings.Electorate is { } electorate ? WithoutRemoved(electorate, topology) : null;
+        return main == settings.Electorate && setLogs.SequenceEqual(settings.SetLogs)
+            ? topology
+            : topology.With(settings with { Electorate = main, SetLogs = [.. setLogs] });
+    }
+
     /// <summary>
     /// Returns the voters without those that a topology has removed. The leader makes all other changes, but after this one there may be
     /// no majority left to elect it.
@@ -65,15 +76,19 @@ internal static class VoterChoice
             present.Voters.Members.Count(IsRemoved) >= present.Voters.Needed
             || present.Former.Any(group => group.Members.Count(voter => !IsRemoved(voter)) < group.Needed);
         var next = Next(present, voters);
+
+        // The numbers of records leap with a break, and go from log to log. So the breaks of all logs have to count up together.
+        var generation = mayLoseEntries ? Math.Max(next.Generation, topology.Epoch.Number) : next.Generation;
         return next with
         {
+            Generation = generation,
             Former =
             [
                 .. survivors
                     .Where(static group => !group.Members.IsEmpty)
                     .Select(static group => group with { Needed = Math.Min(group.Needed, group.Members.Length) }),
             ],
-            UnbrokenSince = mayLoseEntries ? next.Generation : present.UnbrokenSince,
+            UnbrokenSince = mayLoseEntries ? generation : present.UnbrokenSince,
         };
 
         bool IsRemoved(NodeId voter) => topology.Member(voter) is null;

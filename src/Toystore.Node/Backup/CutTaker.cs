@@ -50,6 +50,12 @@ internal sealed class CutTaker(
         }
         catch (BackupException)
         {
+            // With set logs, writes wait for the end of the pause.
+            if (cluster.HasSetLogs)
+            {
+                await log.RunAsync(RecordCommands.Resume(id));
+            }
+
             await AskAsync(cluster, writers, new PeerRequest.OfCut(id, CutStep.Drop, default));
             throw;
         }

@@ -1,7 +1,7 @@
 namespace Toystore.Node.Clients;
 
 /// <summary>The lines that wait for a shared batch, and the number of senders that take batches from them. Not thread-safe.</summary>
-internal sealed class BatchQueue
+internal sealed class BatchQueue(LogClient log)
 {
     private const int SendersMax = 2; // one batch is filled at the leader while the other is synced
     private const int SendersOfFullBatchesMax = 4;
@@ -31,7 +31,7 @@ internal sealed class BatchQueue
     }
 
     /// <summary>Returns a sender's next batch; null if that sender has to end.</summary>
-    public OutgoingBatch? TakeOrEndSender()
+    public OutgoingBatch? TakeOrEndSender(LogClients logs)
     {
         if (!IsWorthAnother(others: _senders - 1))
         {
@@ -41,10 +41,10 @@ internal sealed class BatchQueue
 
         // The last sender takes more, since no further one would take the rest.
         var enough = _senders < SendersOfFullBatchesMax ? OperationsOfFullBatch : int.MaxValue;
-        var batch = new OutgoingBatch();
+        var batch = new OutgoingBatch(log);
         while (!batch.IsFull && batch.Operations.Count < enough && _ready.TryDequeue(out var line))
         {
-            batch.TakeFrom(line);
+            batch.TakeFrom(line, logs);
             _linesOfClients -= line.Client is null ? 0 : 1;
         }
 
@@ -68,10 +68,13 @@ internal sealed class BatchQueue
 }
 
 /// <summary>The operations that are sent together, and their lines.</summary>
-internal sealed class OutgoingBatch
+internal sealed class OutgoingBatch(LogClient log)
 {
     private const int OperationsMax = 1024;
     private const int BytesMax = 1 << 20;
+
+    /// <summary>The log that it goes to.</summary>
+    public LogClient Log => log;
 
     /// <summary>The lines, which wait until the batch has ended.</summary>
     public List<ClientLine> Lines { get; } = [];
@@ -85,12 +88,17 @@ internal sealed class OutgoingBatch
     /// <summary>True if the batch takes no further operation.</summary>
     public bool IsFull => Operations.Count >= OperationsMax || Bytes >= BytesMax;
 
-    /// <summary>Takes a line's operations, up to one that runs in steps.</summary>
-    public void TakeFrom(ClientLine line)
+    /// <summary>Takes a line's operations, up to one that runs in steps, or goes to another log.</summary>
+    public void TakeFrom(ClientLine line, LogClients logs)
     {
         var taken = 0;
         for (; taken < line.Waiting.Count && line.Waiting[taken] is { Steps: null } waiting && !IsFull; taken++)
         {
+            if (taken > 0 && logs.For(waiting.Operation) != log)
+            {
+                break;
+            }
+
             waiting.Line = line;
             Operations.Add(waiting);
             Bytes += waiting.Operation.Bytes;

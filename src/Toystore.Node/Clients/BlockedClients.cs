@@ -1,5 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;
 using Toystore.Tasks;
@@ -16,13 +17,13 @@ namespace Toystore.Node.Clients;
 /// new version has been read. The poll also holds the place of the key's first pop among those of other nodes (<see cref="KeyWaiters"/>).
 /// </remarks>
 /// <param name="runPoll">Runs a long poll at the log's leader.</param>
-/// <param name="hasSilentLeader">Returns true if the log's leader is silent, and not yet known to be down.</param>
+/// <param name="hasSilentLeader">Returns true if a slot's leader is silent, and not yet known to be down.</param>
 /// <param name="retryPause">The pause after a poll that has failed.</param>
 /// <param name="random">The source of the polls' ids.</param>
 /// <param name="time">The node's clock.</param>
 internal sealed class BlockedClients(
     Func<Operation, ValueTask<Reply>> runPoll,
-    Func<bool> hasSilentLeader,
+    Predicate<Slot> hasSilentLeader,
     TimeSpan retryPause,
     NodeRandom random,
     TimeProvider time
@@ -98,7 +99,8 @@ internal sealed class BlockedClients(
 
         if (!watched.Queues.TryGetValue(kind, out var queue))
         {
-            queue = new WaitQueue(kind.Takes, kind == QueueKind.Pops ? watched.Poller : null, hasSilentLeader, time);
+            var slot = Slot.Of(key);
+            queue = new WaitQueue(kind.Takes, kind == QueueKind.Pops ? watched.Poller : null, () => hasSilentLeader(slot), time);
             watched.Queues.Add(kind, queue);
         }
 

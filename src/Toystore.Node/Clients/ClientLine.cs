@@ -1,15 +1,19 @@
 using System.Diagnostics;
 using Toystore.Commands;
+using Toystore.Core.Logs;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Clients;
 
 /// <summary>The operations of one client that wait in the <see cref="Pipeline"/>, whose lock guards them.</summary>
-internal sealed class ClientLine(ClientState? client)
+internal sealed class ClientLine(ClientState? client, LogId home)
 {
     /// <summary>The client; null for a single operation that no other has to wait for.</summary>
     public ClientState? Client => client;
+
+    /// <summary>The home of their slots when they came; the main log for those of several homes.</summary>
+    public LogId Home => home;
 
     /// <summary>The operations that are not under way, in order.</summary>
     public List<WaitingOperation> Waiting { get; } = [];

@@ -1,5 +1,4 @@
 using Toystore.Core;
-using Toystore.Node.Cluster;
 using Toystore.Node.Logs;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;
@@ -24,7 +23,6 @@ internal sealed class LeaderFinder : IDisposable
     private readonly ReplicatedLog _log;
     private readonly BatchService _service;
     private readonly LeaderRank _rank;
-    private readonly CurrentCluster _cluster;
     private readonly NodeLimits _limits;
     private readonly TimerWheel _wheel;
     private readonly TimeProvider _time;
@@ -39,20 +37,11 @@ internal sealed class LeaderFinder : IDisposable
     private bool _isTicking;
     private Deadline _nextShortcut;
 
-    public LeaderFinder(
-        ReplicatedLog log,
-        BatchService service,
-        LeaderRank rank,
-        CurrentCluster cluster,
-        NodeLimits limits,
-        TimerWheel wheel,
-        TimeProvider time
-    )
+    public LeaderFinder(ReplicatedLog log, BatchService service, LeaderRank rank, NodeLimits limits, TimerWheel wheel, TimeProvider time)
     {
         _log = log;
         _service = service;
         _rank = rank;
-        _cluster = cluster;
         _limits = limits;
         _wheel = wheel;
         _time = time;
@@ -177,7 +166,7 @@ internal sealed class LeaderFinder : IDisposable
     {
         lock (_lock)
         {
-            var voters = _cluster.Now.Electorate!.Voters.Members;
+            var voters = _rank.Electorate.Voters.Members;
             return [.. voters.Where(voter => _rank.IsFar(voter) && _said.GetValueOrDefault(voter).Until.HasPassed(_time))];
         }
     }
@@ -228,7 +217,7 @@ internal sealed class LeaderFinder : IDisposable
         }
     }
 
-    private Task AskAll() => Task.WhenAll(_cluster.Now.Electorate!.Voters.Members.Select(Ask));
+    private Task AskAll() => Task.WhenAll(_rank.Electorate.Voters.Members.Select(Ask));
 
     // One question to each voter at a time, so that those to a hung one do not pile up.
     private Task Ask(NodeId voter)

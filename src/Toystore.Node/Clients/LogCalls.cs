@@ -12,20 +12,25 @@ using Toystore.Tasks;
 namespace Toystore.Node.Clients;
 
 /// <summary>The calls in which Dynamo meets the log (<see cref="RecordCommands"/>). Safe to call from any thread.</summary>
-internal sealed class LogCalls(Pipeline pipeline, Positions positions, CurrentCluster cluster, TimerWheel wheel, TimeProvider time)
+internal sealed class LogCalls(
+    Pipeline pipeline,
+    LogClients logs,
+    Positions positions,
+    CurrentCluster cluster,
+    TimerWheel wheel,
+    TimeProvider time
+)
 {
     private static readonly TimeSpan BarrierWait = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(100);
 
-    private long _stamp;
-
     /// <summary>
-    /// The leader's last known <see cref="Running.Stamp"/>. Ask before reading the containers that go to the log with it.
+    /// Returns the last known <see cref="Stamp"/> of a slot's log. Ask before reading the containers that go to the log with it.
     /// </summary>
-    public long Stamp => Volatile.Read(ref _stamp);
+    public long StampOf(Slot slot) => logs.For(slot).Stamp;
 
     /// <summary>Runs one of the operations. If the reply is an integer, the stamp was outdated, and the caller has to read again.</summary>
-    public async ValueTask<Reply> RunAsync(Operation operation) => NoteStamp(await pipeline.RunAsync(operation));
+    public async ValueTask<Reply> RunAsync(Operation operation) => NoteStamp(operation, await pipeline.RunAsync(operation));
 
     /// <summary>
     /// Does the same until a deadline. The operation is withdrawn if it has not been sent by then. Otherwise nobody knows what becomes of
@@ -40,7 +45,7 @@ internal sealed class LogCalls(Pipeline pipeline, Positions positions, CurrentCl
         pipeline.Run(operation, timed, 0);
         var reply = await timed.Result;
         wheel.Cancel(timed);
-        return reply is not null ? NoteStamp(reply)
+        return reply is not null ? NoteStamp(operation, reply)
             : operation.IsWrite ? Errors.MaybeDone("The leader has not answered in time.")
             : Errors.Of(Refusals.NoLeader);
     }
@@ -74,11 +79,11 @@ internal sealed class LogCalls(Pipeline pipeline, Positions positions, CurrentCl
         return from.IsWhole ? numbers : null;
     }
 
-    private Reply NoteStamp(Reply reply)
+    private Reply NoteStamp(Operation operation, Reply reply)
     {
         if (reply is Reply.Integer(var stamp))
         {
-            Volatile.Write(ref _stamp, stamp);
+            logs.For(operation).Stamp = stamp;
         }
 
         return reply;

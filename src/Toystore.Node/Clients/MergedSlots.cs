@@ -17,7 +17,7 @@ namespace Toystore.Node.Clients;
 /// Each node tracks its own slots, since the leader cannot know which keys the other side of a partition has written.
 /// </remarks>
 internal sealed class MergedSlots(
-    LeaderFinder finder,
+    LogClients logs,
     OwnerCalls owners,
     Reach reach,
     CurrentCluster cluster,
@@ -42,7 +42,7 @@ internal sealed class MergedSlots(
     {
         // A leader that has refused a write for lack of W owners refuses its delivery too, so each such write would stop the slot.
         var now = cluster.Now;
-        var needed = finder.Route is null ? 1 : now.Ring.QuorumsOf(slot).Writes;
+        var needed = logs.For(slot).Finder.Route is null ? 1 : now.Ring.QuorumsOf(slot).Writes;
         if (OwnersInReach(now, slot).Count() < needed)
         {
             return;
@@ -72,7 +72,7 @@ internal sealed class MergedSlots(
     }
 
     /// <summary>Has the owners deliver what some operations must see. False if the log is not in reach, or they need more time.</summary>
-    public async ValueTask<bool> TryDeliverAsync(Operation[] operations)
+    public async ValueTask<bool> TryDeliverAsync(Operation[] operations, LeaderFinder finder)
     {
         if ((finder.Route ?? await finder.FindAsync()) is null)
         {

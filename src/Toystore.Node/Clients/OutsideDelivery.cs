@@ -14,7 +14,7 @@ internal sealed class OutsideDelivery(
     OutsideVersions outside,
     Replica replica,
     LogCalls calls,
-    LeaderFinder finder,
+    LogClients logs,
     CurrentCluster cluster,
     TimeProvider time
 ) : BackgroundLoop
@@ -74,9 +74,13 @@ internal sealed class OutsideDelivery(
     {
         var now = cluster.Now;
         List<OutsideVersions.Unlogged> undelivered = [];
-        foreach (var ownerSets in listed.GroupBy(record => now.LaneOf(Slot.Of(record.Key))).Chunk(OwnerSetsAtOnce))
+        foreach (
+            var ownerSets in listed
+                .GroupBy(record => (now.LaneOf(Slot.Of(record.Key)), logs.For(Slot.Of(record.Key)).Id))
+                .Chunk(OwnerSetsAtOnce)
+        )
         {
-            var isHopeless = undelivered.Count > 0 && finder.Route is null;
+            var isHopeless = undelivered.Count > 0 && !now.HasSetLogs && logs.Main.Finder.Route is null;
             IEnumerable<OutsideVersions.Unlogged>[] left = isHopeless
                 ? ownerSets
                 : await Task.WhenAll(ownerSets.Select(records => SyncAsync([.. records])));
@@ -91,7 +95,7 @@ internal sealed class OutsideDelivery(
         List<OutsideVersions.Unlogged> skipped = [];
         for (var next = 0; next < listed.Count; )
         {
-            var stamp = calls.Stamp;
+            var stamp = calls.StampOf(Slot.Of(listed[next].Key));
             var records = new List<(OutsideVersions.Unlogged Listed, Container Container)>();
             var end = next;
             for (var bytes = 0L; end < listed.Count && records.Count < RecordsAtOnce && bytes < BytesAtOnce; end++)

@@ -3,6 +3,8 @@ using System.Runtime.InteropServices;
 using Toystore.Calls;
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Quorum;
 using Toystore.Node.Running;
@@ -12,16 +14,16 @@ using Toystore.Tasks;
 
 namespace Toystore.Node.Clients;
 
-/// <summary>Gathers the operations of this node's clients into batches for the log's leader. Safe to call from any thread.</summary>
+/// <summary>Gathers the operations of this node's clients into batches for the logs' leaders. Safe to call from any thread.</summary>
 /// <remarks>
-/// There is one rule of order: a client has operations in at most one batch at a time, and the leader runs them as they stand there. All
-/// that the client sends meanwhile goes into a later batch together. An operation that is merged instead, or runs in steps, also keeps
-/// the client's later ones waiting.
+/// There is one rule of order: a client's line (<see cref="ClientLines"/>) has operations in at most one batch at a time, and the leader
+/// runs them as they stand there. All that the client sends meanwhile goes into a later batch together. An operation that is merged
+/// instead, or runs in steps, also keeps the later ones waiting.
 /// <para><em>Merging</em> runs an operation without the log (<see cref="Fallback"/>).</para>
 /// </remarks>
 internal sealed class Pipeline(
-    Sender sender,
-    LeaderFinder finder,
+    LogClients logs,
+    CurrentCluster cluster,
     MergedSlots merged,
     Fallback fallback,
     TopologyLearner learner,
@@ -38,21 +40,15 @@ internal sealed class Pipeline(
 
     private static readonly TimeSpan LastChance = TimeSpan.FromMilliseconds(60); // a search for the leader takes almost so long
     private static readonly TimeSpan AskedTimeMax = TimeSpan.FromSeconds(1); // other clients wait for the batch
-    private static readonly Reply NoLeader = Errors.Of(Refusals.NoLeader);
     private static readonly Reply Abandoned = Errors.Of(ErrorCause.Busy, "The client has left; nothing was done.");
     private static readonly Reply TooLarge = SizeErrors.Of(
         $"A command or a transaction can have at most {OperationCodec.BytesMax >> 20} MiB."
     );
-    private static readonly Reply NoMajority = Errors.Of(
-        ErrorCause.Unavailable,
-        "A majority of the voting nodes cannot be reached; nothing was done. Try again when more nodes are up."
-    );
 
     private readonly Turnstile _polls = new(PollsMax, wheel);
-    private readonly Lock _lock = new(); // guards the fields below, and all lines
-    private readonly Dictionary<ClientState, ClientLine> _lines = []; // of the clients that have operations here
-    private readonly BatchQueue _reads = new(); // plain reads, which need not wait for the disks as a batch with a write does
-    private readonly BatchQueue _others = new();
+    private readonly Lock _lock = new(); // guards the fields below, all lines, and the queues of all logs
+    private readonly ClientLines _lines = new(cluster);
+    private readonly List<BatchQueue> _touched = []; // by one call of Resume
 
     /// <summary>Routes an operation whose keys have turned out to be local. To be set before the first one.</summary>
     public Func<Operation, ValueTask<Reply>> RouteAgain { get; set; } = null!;
@@ -67,7 +63,7 @@ internal sealed class Pipeline(
 
     /// <summary>Runs an operation in the same way, and gives its reply to a receiver.</summary>
     public void Run(Operation operation, IReplyReceiver receiver, int number) =>
-        Submit(new WaitingOperation(operation, receiver, number) { Steps = KeyParts.MustSplit(operation) ? HalvesOf(operation) : null });
+        Submit(new WaitingOperation(operation, receiver, number) { Steps = StepsOf(operation) });
 
     /// <summary>Runs the steps of an operation in its place. The steps must have no <see cref="Operation.Client"/>.</summary>
     public ValueTask<Reply> RunInStepsAsync(Operation operation, Func<ValueTask<Reply>> steps)
@@ -83,12 +79,18 @@ internal sealed class Pipeline(
         await _polls.TryEnterAsync(deadline: null);
         try
         {
-            return await sender.RunAsync([operation], BatchKind.Poll, Deadline.After(limits.Timeout, time)) switch
+            for (var deadline = Deadline.After(limits.Timeout, time); !deadline.HasPassed(time); )
             {
-                [var reply] when reply is not Reply.Skipped => reply,
-                null when finder.IsOutOfReach => NoMajority,
-                _ => NoLeader,
-            };
+                var log = logs.For(operation);
+                var replies = await log.Sender.RunAsync([operation], BatchKind.Poll, deadline);
+                var reply = logs.Follow(operation, log, replies?[0], isOutOfReach: replies is null && log.Finder.IsOutOfReach);
+                if (reply is not Reply.Skipped || logs.For(operation) == log)
+                {
+                    return reply is Reply.Skipped ? LogClient.NoLeader : reply;
+                }
+            }
+
+            return LogClient.NoLeader;
         }
         finally
         {
@@ -96,70 +98,98 @@ internal sealed class Pipeline(
         }
     }
 
-    /// <summary>True if the leader is silent, and not yet known to be out of reach.</summary>
-    public bool HasSilentLeader() => finder.Route is null && !finder.IsOutOfReach;
+    /// <summary>True if the leader of a slot is silent, and not yet known to be out of reach.</summary>
+    public bool HasSilentLeader(Slot slot) => logs.For(slot).Finder is { Route: null, IsOutOfReach: false };
+
+    // Returns null for an operation that goes into a batch whole.
+    private Func<ValueTask<Reply>>? StepsOf(Operation operation)
+    {
+        if (KeyParts.MustSplit(operation))
+        {
+            return PartsOf(operation);
+        }
+
+        // Under `order slot` such a command need not be atomic, so it recalls no slots. A numbered write has one receipt, and stays whole.
+        var now = cluster.Now;
+        var isSpread = now.HasSetLogs && operation is { OnlySlot: null, Try: null } && KeyParts.CanSplit(operation);
+        return isSpread && operation.Keys.ToArray().DistinctBy(HomeOf).Count() > 1 ? PartsOf(operation, HomeOf) : null;
+
+        int HomeOf(Key key) => (int)now.HomeOf(Slot.Of(key)).Value;
+    }
 
     private void Submit(WaitingOperation waiting)
     {
         waiting.WaitsSince = time.GetTimestamp();
-        ClientLine? line = null;
+        waiting.GoesAlone = RecordCommands.GoesAlone(waiting.Operation);
+        waiting.Operation.Detour = Detour.None;
+        ClientLine? begun;
         lock (_lock)
         {
-            if (waiting.Operation.Client is { } client && _lines.TryGetValue(client, out line))
-            {
-                line.Waiting.Add(waiting);
-                return;
-            }
-
-            line = new ClientLine(waiting.Operation.Client);
-            line.Waiting.Add(waiting);
-            if (line.Client is not null)
-            {
-                _lines.Add(line.Client, line);
-            }
+            begun = _lines.Add(waiting);
         }
 
-        Resume([line]);
+        if (begun is not null)
+        {
+            Resume([begun]);
+        }
     }
 
     // Lets lines go on whose operations are not under way.
     private void Resume(ReadOnlySpan<ClientLine> lines)
     {
         List<ClientLine>? apart = null;
-        bool beginsReads;
-        bool beginsOthers;
+        List<BatchQueue>? served = null;
         lock (_lock)
         {
+            _touched.AddRange(logs.Main.Others, logs.Main.Reads);
             foreach (var line in lines)
             {
-                if (line.Waiting is [{ Steps: not null } or { GoesAlone: true }, ..])
+                Place(line, ref apart);
+            }
+
+            foreach (var queue in _touched)
+            {
+                if (queue.TryAddSender())
                 {
-                    (apart ??= []).Add(line);
-                }
-                else if (line.Waiting.Count > 0)
-                {
-                    var isRead = line.Client is null && RecordCommands.IsRead(line.Waiting[0].Operation);
-                    (isRead ? _reads : _others).Add(line);
-                }
-                else if (line.Client is not null)
-                {
-                    _lines.Remove(line.Client);
+                    (served ??= new(1)).Add(queue);
                 }
             }
 
-            beginsReads = _reads.TryAddSender();
-            beginsOthers = _others.TryAddSender();
+            _touched.Clear();
         }
 
         apart?.ForEach(line => _ = RunApartAsync(line));
-        if (beginsOthers)
+        foreach (var queue in CollectionsMarshal.AsSpan(served))
         {
-            _ = SendSharedAsync(_others);
+            _ = SendSharedAsync(queue);
         }
+    }
 
-        if (beginsReads)
+    // Requires the lock.
+    private void Place(ClientLine line, ref List<ClientLine>? apart)
+    {
+        switch (line.Waiting)
         {
-            _ = SendSharedAsync(_reads);
+            case []:
+                foreach (var next in CollectionsMarshal.AsSpan(_lines.End(line)))
+                {
+                    Place(next, ref apart);
+                }
+
+                break;
+            case [{ Steps: not null } or { GoesAlone: true }, ..]:
+                (apart ??= []).Add(line);
+                break;
+            case [{ Operation: var first }, ..]:
+                var log = logs.For(first);
+                var queue = line.Client is null && RecordCommands.IsRead(first) ? log.Reads : log.Others;
+                queue.Add(line);
+                if (!_touched.Contains(queue))
+                {
+                    _touched.Add(queue);
+                }
+
+                break;
         }
     }
 
@@ -171,7 +201,7 @@ internal sealed class Pipeline(
             OutgoingBatch? batch;
             lock (_lock)
             {
-                batch = queue.TakeOrEndSender();
+                batch = queue.TakeOrEndSender(logs);
             }
 
             if (batch is null)
@@ -186,14 +216,15 @@ internal sealed class Pipeline(
     private async Unawaited RunApartAsync(ClientLine line)
     {
         await Task.Yield(); // steps that end at once must not nest
-        var batch = new OutgoingBatch();
+        OutgoingBatch? batch = null;
         WaitingOperation first;
         lock (_lock)
         {
             first = line.Waiting[0];
             if (first.Steps is null)
             {
-                batch.TakeFrom(line);
+                batch = new OutgoingBatch(logs.For(first.Operation));
+                batch.TakeFrom(line, logs);
             }
             else
             {
@@ -201,7 +232,7 @@ internal sealed class Pipeline(
             }
         }
 
-        if (first.Steps is null)
+        if (batch is not null)
         {
             await SendAsync(batch, BatchKind.Alone, batch.Operations.Exists(MayTakeLong) ? BatchTry.TimeoutsMax : TimeoutsOfBatch);
             return;
@@ -210,7 +241,7 @@ internal sealed class Pipeline(
         EnterTraceOf([first]);
         try
         {
-            first.Receiver.End(first.Number, await first.Steps(), problem: null);
+            first.Receiver.End(first.Number, await first.Steps!(), problem: null);
         }
         catch (Exception problem)
         {
@@ -234,8 +265,8 @@ internal sealed class Pipeline(
         {
             replies =
                 operations.Length == 0 ? []
-                : merged.HoldUp(operations) ? await SendAfterDeliveryAsync(operations, kind, deadline)
-                : await sender.RunAsync(operations, kind, deadline);
+                : merged.HoldUp(operations) ? await SendAfterDeliveryAsync(batch.Log, operations, kind, deadline)
+                : await batch.Log.Sender.RunAsync(operations, kind, deadline);
         }
         catch (Exception problem)
         {
@@ -243,7 +274,7 @@ internal sealed class Pipeline(
             return;
         }
 
-        var isOutOfReach = replies is null && finder.IsOutOfReach;
+        var isOutOfReach = replies is null && batch.Log.Finder.IsOutOfReach;
         var now = time.GetTimestamp();
         List<WaitingOperation>? again = null;
         IReplyReceiver? unwoken = null;
@@ -251,7 +282,7 @@ internal sealed class Pipeline(
         {
             var waiting = taken[index];
             waiting.Line!.HasFailed = replies is null;
-            var reply = replies?[index] ?? (isOutOfReach ? NoMajority : Reply.SendAgain.Instance);
+            var reply = logs.Follow(waiting.Operation, batch.Log, replies?[index], isOutOfReach);
             if (FinalReplyOf(waiting, reply, now) is not { } final)
             {
                 (again ??= []).Add(waiting);
@@ -304,9 +335,9 @@ internal sealed class Pipeline(
     }
 
     // A shared batch is split up, since its other clients need not wait, and the deliveries must not.
-    private async ValueTask<Reply[]?> SendAfterDeliveryAsync(Operation[] operations, BatchKind kind, Deadline deadline) =>
+    private async ValueTask<Reply[]?> SendAfterDeliveryAsync(LogClient log, Operation[] operations, BatchKind kind, Deadline deadline) =>
         kind == BatchKind.Shared ? Array.ConvertAll<Operation, Reply>(operations, static _ => Reply.SendAlone.Instance)
-        : await merged.TryDeliverAsync(operations) ? await sender.RunAsync(operations, kind, deadline)
+        : await merged.TryDeliverAsync(operations, log.Finder) ? await log.Sender.RunAsync(operations, kind, deadline)
         : null;
 
     private void NoteIfSlow(WaitingOperation waiting)
@@ -355,7 +386,7 @@ internal sealed class Pipeline(
             : waiting.Operation is { Client.HasLeft: true, IsWrite: false } ? Abandoned
             : waiting.Operation.Deadline is { } deadline
             && deadline.Remaining(time) <= (waiting.Line!.HasFailed ? LastChance : TimeSpan.Zero)
-                ? NoLeader
+                ? LogClient.NoLeader
             : null;
         if (reply is not null)
         {
@@ -371,7 +402,7 @@ internal sealed class Pipeline(
     {
         var operation = waiting.Operation;
         var line = waiting.Line!;
-        waiting.GoesAlone = reply is Reply.SendAlone;
+        waiting.GoesAlone = reply is Reply.SendAlone || RecordCommands.GoesAlone(operation);
         var isUnavailable = reply is Reply.Error { Cause: ErrorCause.Unavailable };
         var isJustLocal = reply is Reply.Error { Code: RefusalCode.JustLocal };
         var isHalved = KeyParts.MayFitInHalves(operation, reply);
@@ -406,12 +437,14 @@ internal sealed class Pipeline(
         {
             // An operation has the whole timeout from the moment that it is its client's first.
             var waited = time.GetElapsedTime(Math.Max(waiting.WaitsSince, line.AnsweredAt), now);
-            return waited > TimeoutsOfBatch * limits.Timeout && !waiting.GoesAlone && operation.Deadline is null ? NoLeader : null;
+            return waited > TimeoutsOfBatch * limits.Timeout && reply is not Reply.SendAlone && operation.Deadline is null
+                ? LogClient.NoLeader
+                : null;
         }
 
         if (isHalved)
         {
-            waiting.Steps = HalvesOf(operation);
+            waiting.Steps = PartsOf(operation);
             return null;
         }
 
@@ -430,7 +463,7 @@ internal sealed class Pipeline(
     private Func<ValueTask<Reply>> RouteAsLocal(Operation operation, Reply refusal) =>
         async () =>
             await learner.LearnLocalAsync(
-                finder.Route?.Via,
+                logs.For(operation).Finder.Route?.Via,
                 operation.Keys.ToArray(),
                 operation.Deadline ?? Deadline.After(limits.Timeout, time)
             ) && !RecordCommands.Has(operation)
@@ -452,10 +485,10 @@ internal sealed class Pipeline(
         return await RunAsync(operation with { Client = null, Deadline = deadline });
     }
 
-    // A half that is still too large is halved again.
-    private Func<ValueTask<Reply>> HalvesOf(Operation operation)
+    // Without groups the operation is halved, and a half that is still too large is halved again.
+    private Func<ValueTask<Reply>> PartsOf(Operation operation, Func<Key, int>? groupOf = null)
     {
         operation.Footprint?.Clear();
-        return () => KeyParts.RunAsync(operation, new Steps(operation, RunAsync, counters));
+        return () => KeyParts.RunAsync(operation, new Steps(operation, RunAsync, counters), groupOf);
     }
 }

@@ -27,7 +27,8 @@ namespace Toystore.Node.Clients;
 /// </remarks>
 internal sealed class Ways(
     LogCalls log,
-    LeaderFinder finder,
+    LogClients logs,
+    CurrentCluster current,
     MergedSlots merged,
     ReadRouter readRouter,
     WriteRouter writeRouter,
@@ -69,10 +70,10 @@ internal sealed class Ways(
             return await readRouter.ReadAsync(cluster, key, options, deadline, cancellationToken);
         }
 
-        var mayUseCopy = !asksOwners && cluster.Owns(slot) && !finder.LeadsHere;
+        var mayUseCopy = !asksOwners && cluster.Owns(slot) && !logs.For(slot).Finder.LeadsHere;
         while (true)
         {
-            var stamp = log.Stamp;
+            var stamp = log.StampOf(slot);
             var (reading, hasQuorum) = asksOwners ? await ReadQuorumAsync(cluster, key, needed, options, deadline) : (default, true);
             if (!hasQuorum)
             {
@@ -116,12 +117,14 @@ internal sealed class Ways(
     }
 
     public async ValueTask<ReadOnlyMemory<byte>> GetAsync(ReadOnlyMemory<byte> keys, Deadline deadline) =>
-        (await log.RunAsync(RecordCommands.Values(keys), deadline) as Reply.Bulk)?.Bytes ?? default;
+        current.Now is { HasSetLogs: true } now
+            ? await SplitGets.RunAsync(log, now, keys, deadline)
+            : (await log.RunAsync(RecordCommands.Values(keys), deadline) as Reply.Bulk)?.Bytes ?? default;
 
     public ValueTask<Container?> TryReadCopyAsync(Key key, ulong digest, Deadline deadline) => own.TryReadAsync(key, digest, deadline);
 
     public async ValueTask<Container?> ReadLoggedAsync(Key key, Deadline deadline) =>
-        await log.RunAsync(RecordCommands.Read(key, log.Stamp, seen: null), deadline) is Reply.Bulk(var bytes)
+        await log.RunAsync(RecordCommands.Read(key, stamp: 0, seen: null), deadline) is Reply.Bulk(var bytes)
             ? RecordCommands.ContainerOf(bytes)
             : null;
 
@@ -132,7 +135,7 @@ internal sealed class Ways(
             return true;
         }
 
-        if (!finder.IsOutOfReach)
+        if (!logs.IsOutOfReach(Slot.Of(key)))
         {
             return false;
         }
@@ -260,7 +263,7 @@ internal sealed class Ways(
         }
 
         var shown = reads.Shown(cluster, key, container, options, reading.StandIns);
-        if (outside.IsWrittenHere(container))
+        if (outside.IsWrittenHere(Slot.Of(key), container))
         {
             counters.CountFallback();
             merged.Note(Slot.Of(key));
@@ -347,7 +350,7 @@ internal sealed class Ways(
         var w = options.W ?? quorums.Writes;
         var needsLog = options.Sloppy == false;
         var isBelowOverlap = IsBelowOverlap(w, quorums.Copies, Math.Max(quorums.Reads, quorums.Strict.Reads));
-        if (needsLog && finder.IsOutOfReach)
+        if (needsLog && logs.IsOutOfReach(slot))
         {
             return Refusals.TooFewVoters;
         }
@@ -370,7 +373,7 @@ internal sealed class Ways(
             return attempt;
         }
 
-        if (needsLog || !finder.IsOutOfReach)
+        if (needsLog || !logs.IsOutOfReach(slot))
         {
             if (await SyncAsync(cluster, key, w, isStrict: needsLog, deadline) is not Reply.Error error)
             {
@@ -397,7 +400,7 @@ internal sealed class Ways(
         var covering = Math.Clamp(copies - w + 1, 1, copies);
         while (true)
         {
-            var stamp = log.Stamp;
+            var stamp = log.StampOf(slot);
             var reading = await ReadOwnersAsync(cluster, key, covering, sloppy: !isStrict, deadline);
 
             // The owners that are out of reach have not taken it either. Of the others, one that is being refilled answers no read.

@@ -19,6 +19,8 @@ internal sealed class ClusterSnapshot
     private readonly ClusterSnapshot? _local; // these three are set only in the voters' view, and only if they differ from it
     private readonly ClusterSnapshot? _fallback;
     private readonly ClusterSnapshot? _whole;
+    private readonly SetLog?[]? _homes; // by slot; null if the main log is the home of all
+    private readonly Dictionary<LogId, Electorate> _setVoters;
 
     /// <summary>Creates the voters' view, from which the others can be reached.</summary>
     public ClusterSnapshot(NodeId self, Topology topology, Ring ring)
@@ -45,6 +47,12 @@ internal sealed class ClusterSnapshot
         Voters = voters ?? this;
         Region = topology.RegionOf(self);
         Electorate = topology.Settings.Electorate is { } electorate ? electorate with { Copies = topology.Quorums.Writes } : null;
+        _homes = voters is null ? SetLogChoice.HomesOf(ring) : voters._homes;
+        _setVoters = voters?._setVoters
+            ?? topology.Settings.SetLogs.ToDictionary(
+                static log => log.Id,
+                log => log.Electorate with { Copies = topology.Quorums.Writes }
+            );
         IsWitness = topology.Regions.Find(Region) is { IsWitness: true };
         StandsIn = topology.Member(self) is not { Phase: MemberPhase.Leaving } || ring.Whole.SlotsOf(self).Length > 0;
         _owned = ring.OwnedWords(self).ToArray();
@@ -87,6 +95,9 @@ internal sealed class ClusterSnapshot
     [MemberNotNullWhen(true, nameof(Electorate))]
     public bool HasLog => Electorate is not null;
 
+    /// <summary>True if some slots have a set log as their home (docs/protocols/loans.md).</summary>
+    public bool HasSetLogs => _homes is not null;
+
     /// <summary>The epoch of the topology.</summary>
     public Epoch Epoch => Topology.Epoch;
 
@@ -98,6 +109,15 @@ internal sealed class ClusterSnapshot
 
     /// <summary>The identity of the cluster.</summary>
     public ClusterId ClusterId => Topology.ClusterId;
+
+    /// <summary>Returns the log that should run a slot.</summary>
+    public LogId HomeOf(Slot slot) => SetLogOf(slot)?.Id ?? LogId.Main;
+
+    /// <summary>Returns the home of a slot; null if that is the main log.</summary>
+    public SetLog? SetLogOf(Slot slot) => _homes?[slot.Index];
+
+    /// <summary>Returns the voters of a log; null if the topology has no such log.</summary>
+    public Electorate? ElectorateOf(LogId log) => log.IsMain ? Electorate : _setVoters.GetValueOrDefault(log);
 
     /// <summary>Returns the view in which a key is served: <see cref="Local"/> or <see cref="Voters"/>.</summary>
     public ClusterSnapshot For(Key key) => IsLocal(key.Span) ? Local : Voters;

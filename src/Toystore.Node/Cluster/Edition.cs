@@ -137,14 +137,9 @@ internal sealed record Edition(Topology Topology, ulong Options, IReadOnlyList<T
     public Edition Next(Topology topology, Epoch epoch, NodeId by, DateTimeOffset at, string what, bool isProgress = false)
     {
         var before = isProgress && Notes is [.., { IsProgress: true }] ? Notes.Count - 1 : Notes.Count;
-        if (topology.Settings.Electorate is { } electorate)
-        {
-            topology = topology.With(VoterChoice.WithoutRemoved(electorate, topology));
-        }
-
         var kept = Notes.Take(before).Skip(Math.Max(0, before + 1 - NotesMax));
         return new Edition(
-            topology.Epoch == epoch ? topology : topology.At(epoch),
+            VoterChoice.WithoutRemoved(topology.Epoch == epoch ? topology : topology.At(epoch)),
             Options,
             [.. kept, new TopologyNote(epoch, by, at, Truncate(what)) { IsProgress = isProgress }]
         );

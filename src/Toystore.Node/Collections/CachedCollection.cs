@@ -65,6 +65,9 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     /// <summary>The expiry of the collection while its key is not in the leader's memory; null if it has none, or is in use.</summary>
     public UnixTime? ExpiresAt { get; set; }
 
+    /// <summary>At a leader, the number of the slot's handovers between logs when it was last used. After another, it is void.</summary>
+    public long Handovers { get; set; }
+
     /// <summary>True once this node's records have been read.</summary>
     public bool IsLoaded { get; set; }
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Toystore.Core;
 using Toystore.Core.Logs;
 using Toystore.Core.Placement;
@@ -27,8 +28,8 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
     private readonly Lock _lock = new(); // guards the fields below
     private readonly Dictionary<Key, Unlogged> _records = [];
     private readonly SlotSet _overflowed = new(); // slots with further records, for which the list had no room
-    private long _committedAt = mint.Now.Milliseconds; // used without the lock, like the next
-    private long _ledAt;
+    private readonly ConcurrentDictionary<LogId, Sighting> _logs = new(); // used without the lock
+    private readonly long _startedAt = mint.Now.Milliseconds;
     private Slot? _beingListed; // the slot in which a scan has last found a record while the list had room
     private int _count; // of the records, to be read without the lock
 
@@ -185,19 +186,22 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
         container.Siblings.ToArray().Any(version => IsOfLog(version.Dot) && version.Dot.Time > container.Context.Floor);
 
     /// <summary>Notes that the log has committed an entry, so that whatever was written so far may have a successor there.</summary>
-    public void NoteCommit() => Volatile.Write(ref _committedAt, mint.Now.Milliseconds);
+    public void NoteCommit(LogId log) => SightingOf(log).CommittedAt = mint.Now.Milliseconds;
 
     /// <summary>Notes that this node has a leader. The partition may have begun already, since it takes a while to notice.</summary>
-    public void NoteLeader() => Volatile.Write(ref _ledAt, mint.Now.Milliseconds - (long)UnnoticedMax.TotalMilliseconds);
+    public void NoteLeader(LogId log) => SightingOf(log).LedAt = mint.Now.Milliseconds - (long)UnnoticedMax.TotalMilliseconds;
+
+    /// <summary>Forgets a log that has ended.</summary>
+    public void Forget(LogId log) => _logs.TryRemove(log, out _);
 
     /// <summary>
     /// True if the last write of a record was made since this node lost the log. The log then has no later one that this side could have
     /// waited for.
     /// </summary>
-    public bool IsWrittenHere(Container record) =>
+    public bool IsWrittenHere(Slot slot, Container record) =>
         record.LastWrite is { Dot: var dot }
         && IsOutside(dot, record.Context.Floor)
-        && dot.Time.Physical.Milliseconds >= Math.Max(Volatile.Read(ref _committedAt), Volatile.Read(ref _ledAt));
+        && dot.Time.Physical.Milliseconds >= SightingOf(cluster.Now.HomeOf(slot)).LastAt;
 
     /// <summary>Waits for an attempt to deliver all listed records. Returns the slots of which the log may still lack a version.</summary>
     public Task<SlotSet> AwaitDeliveryAsync()
@@ -283,6 +287,8 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
         }
     }
 
+    private Sighting SightingOf(LogId log) => _logs.GetOrAdd(log, static (_, at) => new Sighting { CommittedAt = at }, _startedAt);
+
     private static bool IsOutside(Dot dot, HybridTime floor) => !IsOfLog(dot) && dot.Time > floor;
 
     /// <summary>A record with versions that the log may lack.</summary>
@@ -293,5 +299,23 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
     {
         /// <summary>The time of the next try to read the record; null unless the last one has failed.</summary>
         public Deadline? UnreadableUntil { get; set; }
+    }
+
+    // The last times at which a log was seen working, in milliseconds.
+    private sealed class Sighting
+    {
+        public long CommittedAt
+        {
+            get => Volatile.Read(ref field);
+            set => Volatile.Write(ref field, value);
+        }
+
+        public long LedAt
+        {
+            get => Volatile.Read(ref field);
+            set => Volatile.Write(ref field, value);
+        }
+
+        public long LastAt => Math.Max(CommittedAt, LedAt);
     }
 }

@@ -151,6 +151,7 @@ internal sealed class Positions(IStore store, ShardCounters counters, CurrentClu
         var behind = _positions.Below(cuts).Intersect(SlotSet.OwnedBy(cluster.Now.Whole.Ring, cluster.Now.Self));
         lock (_lock)
         {
+            cuts.Raise(_cuts); // a log knows only the cuts of its own slots
             _cuts = cuts;
             AcceptLosses(behind);
         }

@@ -1,6 +1,7 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Logs;
+using Toystore.Core.Placement;
 using Toystore.Node.Changes;
 using Toystore.Node.Clients;
 using Toystore.Node.Collections;
@@ -13,16 +14,12 @@ using Toystore.Node.Runtime;
 
 namespace Toystore.Node;
 
-/// <summary>The parts of the cluster's log at one node, wired together.</summary>
+/// <summary>The parts of the cluster's logs at one node, wired together.</summary>
 internal sealed class LogParts
 {
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(10);
-
     private readonly NodeBasis _basis;
     private readonly CopyParts _copies;
     private readonly CoordinationParts _requests;
-    private readonly Func<Introductions> _introductions;
-    private readonly LeaderRank _rank;
     private readonly OwnerCalls _owners;
     private readonly KeyWaiters _waiters;
     private readonly RunningParts _running;
@@ -44,37 +41,26 @@ internal sealed class LogParts
         _basis = basis;
         _copies = copies;
         _requests = parts;
-        _introductions = introductions;
         _running = running;
         _reloads = reloads;
         _waiters = new KeyWaiters(seams.Time);
-        _rank = new LeaderRank(basis.Cluster, seams.Store, copies.Known, parts.Reach, basis.Clock);
-        var store = new LogStore(seams.Store, seams.Time);
-        Log = new ReplicatedLog(
+        Main = new VoterParts(set: null, basis, copies, parts, _waiters, introductions, BeginTenure);
+        SetLogs = new SetLogHost(
+            set => new VoterParts(set, basis, copies, parts, _waiters, introductions, BeginTenure),
             basis.Cluster,
-            parts.Peers,
-            store,
-            _rank,
+            seams.Store,
             copies.Outside,
-            new Random(seams.Random.Next()),
-            seams.Time,
-            seams.Log
-        )
-        {
-            Home = basis.Options.Loops?.First,
-            JudgeDiskAsync = JudgeDiskAsync,
-            BeginTenure = BeginTenure,
-            Committed = seams.Committed,
-        };
+            seams.Time
+        );
+        Main.Store.FoundOther += SetLogs.NoteStored;
         OldVotes = new OldVotes(basis.Cluster, seams.Store, copies.Known, copies.Trees, copies.Outside, seams.Time);
         Owner = new Owner(basis.Cluster, seams.Store, copies.Replica, copies.Positions, copies.Outside, elements, OldVotes, basis.Random);
         _owners = new OwnerCalls(basis.Cluster, parts.Peers, parts.Reach, Owner, basis.Limits, basis.Wheel, seams.Time);
-        Batches = new BatchService(Log, _rank, _waiters, basis.Cluster, parts.Peers, basis.Wheel, seams.Time);
-        Finder = new LeaderFinder(Log, Batches, _rank, basis.Cluster, basis.Limits, basis.Wheel, seams.Time);
-        var merged = new MergedSlots(Finder, _owners, parts.Reach, basis.Cluster, basis.Limits, basis.Wheel, seams.Time);
+        var logs = new LogClients(Main.Client, id => SetLogs.Find(id)?.Client, basis.Cluster, seams.Time);
+        var merged = new MergedSlots(logs, _owners, parts.Reach, basis.Cluster, basis.Limits, basis.Wheel, seams.Time);
         Pipeline = new Pipeline(
-            new Sender(Finder, Batches, basis.Random, seams.Time),
-            Finder,
+            logs,
+            basis.Cluster,
             merged,
             new Fallback(merging, merged, basis.Cluster, basis.Counters),
             parts.Learner,
@@ -85,12 +71,13 @@ internal sealed class LogParts
             basis.Wheel,
             seams.Time
         );
-        Calls = new LogCalls(Pipeline, copies.Positions, basis.Cluster, basis.Wheel, seams.Time);
-        Delivery = new OutsideDelivery(copies.Outside, copies.Replica, Calls, Finder, basis.Cluster, seams.Time);
+        Calls = new LogCalls(Pipeline, logs, copies.Positions, basis.Cluster, basis.Wheel, seams.Time);
+        Delivery = new OutsideDelivery(copies.Outside, copies.Replica, Calls, logs, basis.Cluster, seams.Time);
         Gate = new QuorumWriteGate(basis.Wheel, seams.Time);
         requests.Router.Ways = new Ways(
             Calls,
-            Finder,
+            logs,
+            basis.Cluster,
             merged,
             parts.ReadRouter,
             parts.WriteRouter,
@@ -118,17 +105,18 @@ internal sealed class LogParts
         );
     }
 
-    /// <summary>This node's part in the log.</summary>
-    public ReplicatedLog Log { get; }
+    public VoterParts Main { get; }
+
+    public SetLogHost SetLogs { get; }
+
+    /// <summary>The main log, and then the set logs that this node knows.</summary>
+    public IEnumerable<VoterParts> All => SetLogs.All.Prepend(Main);
+
+    /// <summary>The work of this node in the logs that it leads.</summary>
+    public IEnumerable<Tenure> Tenures => All.Select(static log => log.Log.Tenure).OfType<Tenure>();
 
     /// <summary>This node's copies, as the leader uses them.</summary>
     public Owner Owner { get; }
-
-    /// <summary>Takes the batches of senders.</summary>
-    public BatchService Batches { get; }
-
-    /// <summary>The way to the leader.</summary>
-    public LeaderFinder Finder { get; }
 
     /// <summary>The operations of this node's clients.</summary>
     public Pipeline Pipeline { get; }
@@ -144,51 +132,33 @@ internal sealed class LogParts
     /// <summary>Changes the topology; null for a node that cannot.</summary>
     public ChangeTopology? ChangeTopology { get; set; }
 
-    /// <summary>Has another voter take over, if this node leads, and waits briefly for that.</summary>
-    public async Task HandOverAsync()
+    /// <summary>Returns the parts of a log; null if the topology has no such log.</summary>
+    public VoterParts? Find(LogId id) => id.IsMain ? Main : SetLogs.Find(id);
+
+    /// <summary>Has all logs look at the topology.</summary>
+    public void Wake()
     {
-        _rank.IsStopping = true;
-        Log.Wake();
-        var until = Deadline.After(_basis.Limits.Timeout / 4, _basis.Clock);
-        while (Log.Tenure is not null && _basis.Cluster.Now.Electorate!.Voters.Members.Length > 2 && !until.HasPassed(_basis.Clock))
+        SetLogs.Wake();
+        foreach (var log in All)
         {
-            await Task.Delay(BetweenLooks, _basis.Clock);
+            log.Log.Wake();
         }
     }
 
-    // Only the greetings tell a new cluster's empty disk from one that was wiped, and a restored disk from an intact one.
-    private async Task<LogWrite> JudgeDiskAsync(LogWrite? stored, CancellationToken cancellationToken)
+    private Tenure BeginTenure(VoterParts voter, Term term, LogPiece stored)
     {
-        var introductions = _introductions();
-        while (!introductions.IsDecided || !introductions.MayServe)
-        {
-            await Task.Delay(BetweenLooks, _basis.Clock, cancellationToken);
-        }
-
-        var hasLost = introductions.HasFoundOlderDisk || _copies.Known.HasLostAll;
-        if (stored is not null)
-        {
-            return stored with { IsLost = stored.IsLost || hasLost };
-        }
-
-        var now = _basis.Cluster.Now;
-        var hasHadBallots = now.IsInheriting && !hasLost && !_copies.Known.IsNew;
-        return introductions.HasFounded || hasHadBallots || !now.Electorate!.Electors.Contains(now.Self) ? LogWrite.New : LogWrite.Missing;
-    }
-
-    private Tenure BeginTenure(Term term, LogPiece stored)
-    {
+        var log = voter.Log;
         var cluster = _basis.Cluster;
         var seams = _basis.Seams;
         var limits = _basis.Limits;
         var random = _basis.Random;
         var time = seams.Time;
-        var backlog = new Backlog();
+        var backlog = new Backlog(voter.Rank.Log);
         var receipts = new Receipts(time);
         Replay.Run(stored, backlog, receipts);
-        var entries = new EntryWriter(Log, backlog);
-        var behind = new WriteBehind(Log, backlog, entries, _owners, cluster, _requests.Reach, seams.Intervals, limits, time);
-        entries.BeginTerm(cluster.Now.Electorate!.UnbrokenSince);
+        var entries = new EntryWriter(log, backlog);
+        var behind = new WriteBehind(log, backlog, entries, _owners, cluster, _requests.Reach, seams.Intervals, limits, time);
+        entries.BeginTerm(voter.Rank.Electorate.UnbrokenSince);
 
         var collections = new CollectionCache(seams.CollectionCacheBytes, seams.Heap, _reloads, time);
         collections.Start();
@@ -196,10 +166,10 @@ internal sealed class LogParts
         var keys = new HotKeys(backlog, entries, behind, names, collections, cluster, seams.CollectionCacheBytes, time);
         var stamp = new Stamp(random);
         var loader = new KeyLoader(
-            Log,
+            log,
             keys,
             names,
-            new NameLoader(Log, names, keys, _owners, cluster),
+            new NameLoader(log, names, keys, _owners, cluster),
             collections,
             _owners,
             stamp,
@@ -208,19 +178,40 @@ internal sealed class LogParts
         );
         var planner = new EffectPlanner(term, _copies.Mint, collections, _copies.Floors, cluster, seams.Packing, random);
         var announcer = new Announcer(_waiters, _running.Streams, _running.Publisher, entries, cluster);
-        var workspace = new Workspace(NewKeyspace(), keys, loader, planner, announcer, _running.NoteCacheUse);
+        var transfers = new Transfers(backlog, entries, behind, receipts.Calls, keys, _waiters, stamp);
+        var lender =
+            voter == Main
+                ? new Lender(
+                    log,
+                    backlog.Loans,
+                    transfers,
+                    entries,
+                    behind,
+                    keys,
+                    AskSetLogAsync,
+                    cluster,
+                    seams.Intervals.Stay,
+                    limits,
+                    time
+                )
+                : null;
+        var admission = new Admission(backlog.Loans, lender, cluster);
+        var workspace = new Workspace(NewKeyspace(), keys, admission, loader, planner, announcer, _running.NoteCacheUse);
         var execution = _running.NewExecution();
-        var longRuns = new LongRuns(Log, NewKeyspace(), workspace, execution, planner, seams.RunAside, time);
+        var longRuns = new LongRuns(log, NewKeyspace(), keys, workspace, execution, planner, seams.RunAside, time);
+        var allSlots = new AllSlotsRunner(log, backlog, behind, announcer, stamp, longRuns, AskSetLogAsync, time);
         var writes = new ConditionalWrites(keys, planner, announcer, _requests.WriteCoordinator, _requests.CounterWrites, cluster, limits);
         var runner = new Runner(
-            Log,
+            log,
+            admission,
             workspace,
             new CommandRunner(
-                Log,
+                log,
                 workspace,
                 execution,
                 longRuns,
                 behind,
+                allSlots,
                 _waiters,
                 _running.Queries,
                 limits,
@@ -235,11 +226,12 @@ internal sealed class LogParts
                 loader,
                 new GetRunner(cluster, keys, loader, Owner, seams.Store),
                 writes,
-                backlog,
+                allSlots,
+                admission,
+                transfers,
                 entries,
                 behind,
                 stamp,
-                longRuns,
                 announcer
             ),
             longRuns,
@@ -248,10 +240,11 @@ internal sealed class LogParts
             behind,
             time
         );
-        var inheritance = new Inheritance(term, Log, keys, entries, _owners, cluster, time, seams.Log);
+        var inheritance = new Inheritance(term, log, keys, entries, _owners, cluster, time, seams.Log);
         return new Tenure(
             new LogLeader(_basis.Self, term),
-            Log,
+            log,
+            backlog.Loans,
             receipts,
             runner,
             workspace,
@@ -260,13 +253,28 @@ internal sealed class LogParts
             entries,
             behind,
             announcer,
-            new Cutter(Log, backlog, entries, behind, receipts, _owners, cluster, seams.Intervals.BetweenCuts, time),
-            new VoterChanges(term, Log, cluster, _rank, inheritance.TryTakeAsync, IsRunningAsync, ChangeVotersAsync, time),
+            new Cutter(log, backlog, entries, behind, receipts, _owners, cluster, seams.Intervals.BetweenCuts, time),
+            lender,
+            new VoterChanges(
+                term,
+                log,
+                cluster,
+                voter.Rank,
+                inheritance.TryTakeAsync,
+                IsRunningAsync,
+                id => lender!.IsDrained(id),
+                ChangeLogsAsync,
+                time
+            ),
             _basis.Clock
         );
 
         Keyspace NewKeyspace() => new(default, random, _running.KeyspaceLimits);
     }
+
+    private Task<Reply> AskSetLogAsync(LogId id, Operation operation) =>
+        SetLogs.Find(id)?.Client.RunAsync(operation, Deadline.After(2 * _basis.Limits.Timeout, _basis.Clock), _basis.Clock)
+        ?? Task.FromResult(LogClient.NoLeader);
 
     private async Task<bool> IsRunningAsync(NodeId member)
     {
@@ -276,19 +284,15 @@ internal sealed class LogParts
             is PeerReply.Here;
     }
 
-    private async Task ChangeVotersAsync(Electorate present, Electorate next)
+    private async Task ChangeLogsAsync(Topology present, ClusterSettings next)
     {
         using var timeout = new CancellationTokenSource(5 * _basis.Limits.Timeout, _basis.Clock);
         try
         {
             await (
                 ChangeTopology?.Invoke(
-                    $"The log's voters are {string.Join(", ", next.Voters.Members)}.",
-                    edition =>
-                        edition.Topology.Settings.Electorate!.Generation == present.Generation
-                        && edition.Topology.Settings.Electorate.Former.Length == present.Former.Length
-                            ? new TopologyVerdict.Next(edition.Topology.With(next)) { IsProgress = true }
-                            : TopologyVerdict.Settled.Instance,
+                    LogChange.Describe(present, next),
+                    edition => LogChange.Judge(present, next, edition.Topology),
                     timeout.Token
                 )
                 ?? Task.CompletedTask

@@ -115,9 +115,9 @@ internal sealed class OperationParts
     public CollectionCache Cache { get; }
 
     /// <summary>An estimate of the memory that those and the leader's collections take, in bytes.</summary>
-    public long CollectionBytes => Cache.Bytes + (LeadersCache?.Bytes ?? 0);
+    public long CollectionBytes => Cache.Bytes + Log.Tenures.Sum(static tenure => tenure.Collections.Bytes);
 
-    private CollectionCache? LeadersCache => (Log.Log.Tenure as Tenure)?.Collections;
+    private CollectionCache? LeadersCache => Log.Tenures.FirstOrDefault()?.Collections;
 
     public CollectionReloads Reloads { get; }
 

@@ -43,7 +43,13 @@ internal sealed class OperatorParts
         _membership = membership;
         var seams = basis.Seams;
         var cluster = basis.Cluster;
-        _log = new LogView(operations.Log.Log, operations.Log.Finder, copies.Outside, cluster);
+        _log = new LogView(
+            operations.Log.Main.Log,
+            operations.Log.Main.Client.Finder,
+            () => operations.Log.Tenures,
+            copies.Outside,
+            cluster
+        );
         Disk = new DiskWatch(seams.Store, seams.Time);
         _settings = basis.Options.SharedValues(cluster.Now.Topology);
         _started = seams.Time.GetTimestamp();

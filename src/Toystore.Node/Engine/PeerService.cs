@@ -153,8 +153,8 @@ internal sealed partial class PeerService(
             PeerRequest.Merge merge => Refusal(snapshot, call, merge.Slot, owns: false) is { } refusal
                 ? new(refusal)
                 : operations.Merger.AnswerAsync(merge, call.Deadline),
-            PeerRequest.ToVoter(var message) => new(operations.Log.Log.Receive(call.From, message)),
-            PeerRequest.RunBatch(var message) => operations.Log.Batches.AnswerAsync(message, call.Deadline),
+            PeerRequest.ToLog asked => operations.Log.Find(asked.Log)?.AnswerAsync(call.From, asked, call.Deadline)
+                ?? new(PeerReply.Overloaded.Instance),
             PeerRequest.ToOwner(var message) => operations.Log.Owner.AnswerAsync(message),
             PeerRequest.ReadKept read => Fence(snapshot, call, read.Key, owns: false) ?? ReadKeptAsync(read, cancellationToken),
             PeerRequest.Rounds asked => AnswerAntiEntropyAsync(snapshot, call.From, asked.Message, cancellationToken),

@@ -10,11 +10,23 @@ using Toystore.Storage;
 
 namespace Toystore.Node.Logs;
 
-/// <summary>Decides which voter should lead the log, and whether enough of them are up. Safety depends on neither.</summary>
-internal sealed class LeaderRank(CurrentCluster cluster, IStore store, KnownSlots known, Reach reach, ClusterClock clock)
+/// <summary>Decides which voter should lead a log, and whether enough of them are up. Safety depends on neither.</summary>
+/// <param name="set">The log as it was first seen; null for the main log.</param>
+/// <param name="cluster">The topology.</param>
+/// <param name="store">This node's store.</param>
+/// <param name="known">The slots of which it has all data.</param>
+/// <param name="reach">The state of the other nodes.</param>
+/// <param name="clock">The clock.</param>
+internal sealed class LeaderRank(SetLog? set, CurrentCluster cluster, IStore store, KnownSlots known, Reach reach, ClusterClock clock)
 {
     private ClusterSnapshot? _ranked;
     private NodeId[] _voters = [];
+
+    /// <summary>The log.</summary>
+    public LogId Log { get; } = set?.Id ?? LogId.Main;
+
+    /// <summary>Its voters, also after it has ended.</summary>
+    public Electorate Electorate => cluster.Now.ElectorateOf(Log) ?? set!.Electorate;
 
     /// <summary>True once this node has begun to stop.</summary>
     public bool IsStopping
@@ -41,7 +53,7 @@ internal sealed class LeaderRank(CurrentCluster cluster, IStore store, KnownSlot
             if (now != _ranked)
             {
                 _ranked = now;
-                _voters = [.. now.Electorate!.Voters.Members.OrderBy(voter => RankOf(now, voter))];
+                _voters = [.. Electorate.Voters.Members.OrderBy(voter => RankOf(now, voter))];
             }
 
             return _voters;
@@ -53,8 +65,14 @@ internal sealed class LeaderRank(CurrentCluster cluster, IStore store, KnownSlot
     {
         var now = cluster.Now;
         var ownRegion = RankOfRegion(now, now.Self);
-        return Voters.Where(voter => voter != now.Self && reach.IsConnected(voter) && (!CanLead || RankOfRegion(now, voter) < ownRegion));
+        return Voters.Where(voter => voter != now.Self && reach.IsConnected(voter) && (!CanLead || IsBetter(voter)));
+
+        bool IsBetter(NodeId voter) =>
+            RankOfRegion(now, voter) < ownRegion || (RankOfRegion(now, voter) == ownRegion && voter == set?.Leader);
     }
+
+    /// <summary>True unless there is evidence that a node cannot be reached.</summary>
+    public bool MayBeUp(NodeId node) => !reach.IsOutOfReach(cluster.Now, node);
 
     /// <summary>True for a voter in another region that may be within reach.</summary>
     public bool IsFar(NodeId voter) => !cluster.Now.IsNear(voter) && !reach.IsOutOfReach(cluster.Now, voter);
@@ -69,7 +87,7 @@ internal sealed class LeaderRank(CurrentCluster cluster, IStore store, KnownSlot
     public bool LacksQuorum(Func<NodeId, Readiness>? readinessOf = null)
     {
         var now = cluster.Now;
-        var electorate = now.Electorate!;
+        var electorate = Electorate;
         var lacksQuorum = CountAble(electorate.Voters, now, readinessOf) < electorate.CommitQuorum;
         foreach (var group in electorate.Former)
         {
@@ -80,8 +98,8 @@ internal sealed class LeaderRank(CurrentCluster cluster, IStore store, KnownSlot
     }
 
     // A voter that is leaving comes last, since its removal would cost another election.
-    private static (bool IsLeaving, int Region, ulong Id) RankOf(ClusterSnapshot now, NodeId voter) =>
-        (now.Ring.Member(voter) is null or { Phase: MemberPhase.Leaving }, RankOfRegion(now, voter), voter.Value);
+    private (bool IsLeaving, int Region, bool IsDeputy, ulong Id) RankOf(ClusterSnapshot now, NodeId voter) =>
+        (now.Ring.Member(voter) is null or { Phase: MemberPhase.Leaving }, RankOfRegion(now, voter), voter != set?.Leader, voter.Value);
 
     // The voting regions in their order, then the others, and witnesses last.
     private static int RankOfRegion(ClusterSnapshot now, NodeId node)

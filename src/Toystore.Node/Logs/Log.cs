@@ -9,6 +9,12 @@ internal static partial class Log
     [LoggerMessage(3200, LogLevel.Information, "This node leads the log, in term {Term}.")]
     public static partial void Elected(this ILogger logger, Term term);
 
+    [LoggerMessage(3210, LogLevel.Information, "This node leads the set log {Log}, in term {Term}.")]
+    public static partial void ElectedInSet(this ILogger logger, LogId log, Term term);
+
+    [LoggerMessage(3211, LogLevel.Information, "This node no longer leads the set log {Log}.")]
+    public static partial void DeposedInSet(this ILogger logger, LogId log);
+
     [LoggerMessage(3201, LogLevel.Information, "This node no longer leads the log.")]
     public static partial void Deposed(this ILogger logger);
 

@@ -14,7 +14,7 @@ namespace Toystore.Node.Logs;
 /// Each <see cref="LogWrite"/> is one record, a <em>segment</em>, named <c>log/</c> and a number that counts up. Segments are never
 /// rewritten. Most are deleted within seconds, so they never get from the store's own log into its tables.
 /// </remarks>
-internal sealed class LogStore(IStore store, TimeProvider time)
+internal sealed class LogStore(IStore store, TimeProvider time, LogId log = default)
 {
     private const byte Version = 1;
     private const int PageRecords = 1024;
@@ -25,6 +25,9 @@ internal sealed class LogStore(IStore store, TimeProvider time)
     private readonly Queue<(long Number, long End)> _segments = [];
     private long _lastNumber;
 
+    /// <summary>Raised for the segments of other logs that a load comes across.</summary>
+    public event Action<LogId>? FoundOther;
+
     /// <inheritdoc cref="IStore.Writable"/>
     public StoreWrite Writable => store.Writable;
 
@@ -33,7 +36,7 @@ internal sealed class LogStore(IStore store, TimeProvider time)
 
     private static ReadOnlySpan<byte> Prefix => "log/"u8;
 
-    /// <summary>True if a record of <see cref="StoreArea.Votes"/> belongs to the log.</summary>
+    /// <summary>True if a record of <see cref="StoreArea.Votes"/> belongs to any log.</summary>
     public static bool IsSegment(StoreRecord record) => record.Key.Key.Span.StartsWith(Prefix);
 
     /// <summary>
@@ -93,13 +96,34 @@ internal sealed class LogStore(IStore store, TimeProvider time)
         return outcome == StoreWrite.Done;
     }
 
-    private static StoreKey PlaceOf(long number)
+    /// <summary>Deletes all segments of a log that has ended. Those that the disk keeps are found again at the next start.</summary>
+    public async Task DeleteAsync(CancellationToken cancellationToken)
     {
-        var name = new byte[Prefix.Length + sizeof(long)];
+        var batch = new StoreBatch { MakesRoom = true };
+        var segments = await ReadSegmentsAsync(cancellationToken);
+        foreach (var number in segments.Keys)
+        {
+            batch.Delete(PlaceOf(number));
+        }
+
+        if (segments.Count > 0)
+        {
+            await Replica.OutcomeOfAsync(store.WriteAsync(batch, Durability.Fsync, CancellationToken.None));
+        }
+    }
+
+    // The segments of all logs are in one slot, so that they share their syncs.
+    private StoreKey PlaceOf(long number)
+    {
+        var name = new byte[Prefix.Length + (log.IsMain ? 0 : sizeof(ulong)) + sizeof(long)];
         Prefix.CopyTo(name);
-        BinaryPrimitives.WriteInt64BigEndian(name.AsSpan(Prefix.Length), number);
+        BinaryPrimitives.WriteUInt64BigEndian(name.AsSpan(Prefix.Length), log.Value);
+        BinaryPrimitives.WriteInt64BigEndian(name.AsSpan(^sizeof(long)), number);
         return new StoreKey(StoreArea.Votes, default, Key.From(name));
     }
+
+    private static LogId LogOf(ReadOnlySpan<byte> name) =>
+        name.Length > Prefix.Length + sizeof(long) ? new LogId(BinaryPrimitives.ReadUInt64BigEndian(name[Prefix.Length..])) : LogId.Main;
 
     private static ReadOnlyMemory<byte> Encode(StoreKey place, LogWrite write)
     {
@@ -165,7 +189,15 @@ internal sealed class LogStore(IStore store, TimeProvider time)
 
             foreach (var record in page.Records.Where(IsSegment))
             {
-                segments[BinaryPrimitives.ReadInt64BigEndian(record.Key.Key.Span[Prefix.Length..])] = Decode(record);
+                var name = record.Key.Key.Span;
+                if (LogOf(name) == log)
+                {
+                    segments[BinaryPrimitives.ReadInt64BigEndian(name[^sizeof(long)..])] = Decode(record);
+                }
+                else
+                {
+                    FoundOther?.Invoke(LogOf(name));
+                }
             }
 
             if (page.Complete)

@@ -16,8 +16,8 @@ using Toystore.Tasks;
 namespace Toystore.Node.Logs;
 
 /// <summary>
-/// This node's part in the log (docs/protocols/log.md): the loop that connects its <see cref="LogVoter"/> with the disk, the other voters
-/// and the clock. Every member runs one, since any may become a voter.
+/// This node's part in one log (docs/protocols/log.md): the loop that connects its <see cref="LogVoter"/> with the disk, the other voters
+/// and the clock. Every member runs one for the main log, since any may become its voter.
 /// </summary>
 /// <remarks>
 /// The loop owns the voter and, while this node leads, the <see cref="ITenure"/>. Other threads reach both through <see cref="Post"/> or
@@ -42,6 +42,7 @@ internal sealed class ReplicatedLog(
 
     private readonly ConcurrentQueue<Action> _inbox = new(); // bounded by the calls that peers and clients may have under way
     private readonly VoterClock _clock = new(Options, time, logger);
+    private readonly LogRest? _rest = rank.Log.IsMain ? null : new(time);
     private readonly Deadline _startsUntil = Deadline.After(Options.StepTimeout, time);
     private volatile LogVoter? _voter; // null until the disk has been read
     private volatile LogLeader? _leader;
@@ -76,6 +77,12 @@ internal sealed class ReplicatedLog(
 
     /// <summary>True if this node leads, and may reach enough voters to commit.</summary>
     public bool IsLeading => _tenure is not null && !rank.LacksQuorum();
+
+    /// <summary>True for a set log that nothing has used lately.</summary>
+    public bool IsQuiet => _rest?.IsQuiet == true;
+
+    /// <summary>The share of the time that the loop spends as the leader.</summary>
+    public LoopLoad Load { get; } = new(time);
 
     /// <summary>The number of elections that this node has won since its start.</summary>
     public long Takeovers { get; private set; }
@@ -122,7 +129,17 @@ internal sealed class ReplicatedLog(
     /// <summary>Has the loop look at the topology, and call <see cref="ITenure.Work"/>.</summary>
     public void Wake() => Wakeup.Set();
 
-    /// <summary>Does the same once a task has ended.</summary>
+    /// <summary>Ends the rest of a set log, since somebody looks for its leader.</summary>
+    public void NoteQuestion()
+    {
+        if (_rest is not null)
+        {
+            _rest.NoteUse();
+            Wake();
+        }
+    }
+
+    /// <summary>Wakes the loop once a task has ended.</summary>
     public void WakeAfter(Task task) => _ = WakeAfterAsync(task);
 
     /// <summary>
@@ -144,6 +161,11 @@ internal sealed class ReplicatedLog(
         if (!reader.IsWhole)
         {
             return new PeerReply.Failed("the message about the log cannot be read");
+        }
+
+        if (message is not (LogMessage.Append or LogMessage.Acknowledged))
+        {
+            _rest?.NoteUse();
         }
 
         // A voter that cannot lead would hand over again at once, perhaps back to the sender.
@@ -217,25 +239,35 @@ internal sealed class ReplicatedLog(
     private async Task RunVoterAsync()
     {
         var stored = await JudgeDiskAsync(await store.LoadAsync(Stopping), Stopping);
-        var voter = new LogVoter(cluster.Now.Self, cluster.Now.Electorate!, stored, Options, random, _clock.Now);
+        var voter = new LogVoter(cluster.Now.Self, rank.Electorate, stored, Options, random, _clock.Now);
         using var alarm = time.CreateTimer(_ => Post(ForgetAlarm), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        using var links = new VoterLinks(cluster, peers, Disks, NoteUnreached, Options.Heartbeat, time);
+        using var links = new VoterLinks(rank.Log, cluster, peers, Disks, NoteUnreached, Options.Heartbeat, time);
         _links = links;
         _alarmAt = null;
         _starts++;
         _voter = voter;
+        _rest?.NoteUse();
         try
         {
             while (true)
             {
+                var began = time.GetTimestamp();
                 _clock.BeginWork();
                 var due = TakeTurn(voter);
                 _clock.SkipWork();
-                SetAlarm(alarm, voter, due);
+                Load.Add(began, isLeading: _tenure is not null);
+                SetAlarm(alarm, BeginsToRest() ? Instant.Never : voter.NextDeadline, due);
                 await Wakeup.WaitAsync();
                 await SocketLoop.EndOfIteration; // so that all that has arrived shares one entry
                 Stopping.ThrowIfCancellationRequested();
-                _clock.SkipSince(_alarmAt!.Value.Timestamp);
+                if (_rest?.BeginTurn() is { Ticks: > 0 } rested)
+                {
+                    _clock.Skip(rested);
+                }
+                else
+                {
+                    _clock.SkipSince(_alarmAt!.Value.Timestamp);
+                }
             }
         }
         finally
@@ -277,7 +309,7 @@ internal sealed class ReplicatedLog(
         NoteLeader(voter);
         if (_leader is not null && !rank.LacksQuorum())
         {
-            outside.NoteLeader();
+            outside.NoteLeader(rank.Log);
         }
 
         if (voter.BeginWrite() is { } write)
@@ -291,10 +323,11 @@ internal sealed class ReplicatedLog(
     private void FollowTopology(LogVoter voter)
     {
         var now = cluster.Now;
-        if (now.Topology != _topology)
+        if (now.Topology != _topology && now.ElectorateOf(rank.Log) is { } electorate)
         {
             _topology = now.Topology;
-            voter.Reconfigure(now.Electorate!, _clock.Now);
+            _rest?.NoteUse();
+            voter.Reconfigure(electorate, _clock.Now);
             CarryOutEffects(voter);
         }
     }
@@ -310,7 +343,11 @@ internal sealed class ReplicatedLog(
                     _links.Send(to, message);
                     break;
                 case LogEffect.Elected(var term):
-                    if (cluster.Now.Topology.Members.Length > 1)
+                    if (!rank.Log.IsMain)
+                    {
+                        logger.ElectedInSet(rank.Log, term);
+                    }
+                    else if (cluster.Now.Topology.Members.Length > 1)
                     {
                         logger.Elected(term);
                     }
@@ -319,12 +356,21 @@ internal sealed class ReplicatedLog(
                     elected = term;
                     break;
                 case LogEffect.Deposed:
-                    logger.Deposed();
+                    if (rank.Log.IsMain)
+                    {
+                        logger.Deposed();
+                    }
+                    else
+                    {
+                        logger.DeposedInSet(rank.Log);
+                    }
+
                     elected = null;
                     EndTenure();
                     break;
                 case LogEffect.Committed(var index, var piece):
-                    outside.NoteCommit();
+                    outside.NoteCommit(rank.Log);
+                    _rest?.NoteUse();
                     Committed?.Invoke(index, piece);
                     break;
                 case LogEffect.Diverged:
@@ -361,13 +407,25 @@ internal sealed class ReplicatedLog(
         _confirmable = voter.CompletesMajority ? _leader : null;
     }
 
+    private bool BeginsToRest()
+    {
+        var mayRest = _rest is not null && (_tenure?.IsIdle ?? (_leader is { Node: var leader } && rank.MayBeUp(leader)));
+        var rests = _rest?.EndTurn(mayRest, isLeader: _tenure is not null) == true;
+        if (rests)
+        {
+            _links.EndHeartbeats();
+        }
+
+        return rests;
+    }
+
     // The system's timers follow a coarse clock, and may ring some milliseconds early. So the time does not show whether one has rung.
     private void ForgetAlarm() => _alarmAt = null;
 
     // An alarm that rings early only costs a turn, so it is moved only to an earlier time.
-    private void SetAlarm(ITimer alarm, LogVoter voter, Deadline? tenureDue)
+    private void SetAlarm(ITimer alarm, Instant voterDue, Deadline? tenureDue)
     {
-        var wait = voter.NextDeadline == Instant.Never ? SleepMax : TimeSpan.FromTicks(voter.NextDeadline.Ticks - _clock.Now.Ticks);
+        var wait = voterDue == Instant.Never ? SleepMax : TimeSpan.FromTicks(voterDue.Ticks - _clock.Now.Ticks);
         var due = Deadline.After(wait, time);
         if (tenureDue?.Timestamp < due.Timestamp)
         {

@@ -7,14 +7,18 @@ using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Logs;
 
-/// <summary>Keeps the log with the right nodes while this one leads: it changes the voters, and hands over to a better leader.</summary>
+/// <summary>
+/// Keeps the logs with the right nodes. Every leader hands over to a better one. That of the main log also changes its voters, and begins
+/// and ends set logs.
+/// </summary>
 /// <param name="term">The leader's term.</param>
 /// <param name="log">The log.</param>
 /// <param name="cluster">The topology.</param>
 /// <param name="rank">The order of the voters.</param>
 /// <param name="tryInheritAsync">Returns true once the log has what the ballots of an upgraded cluster have left.</param>
 /// <param name="isRunningAsync">Returns true if a member has its part of the log running.</param>
-/// <param name="changeAsync">Replaces an electorate by another in the topology, unless it has changed meanwhile.</param>
+/// <param name="isDrained">Returns true if a set log that is ending is no longer needed.</param>
+/// <param name="changeAsync">Replaces the logs of a topology by those of other settings, unless they have changed meanwhile.</param>
 /// <param name="time">The clock.</param>
 internal sealed class VoterChanges(
     Term term,
@@ -23,7 +27,8 @@ internal sealed class VoterChanges(
     LeaderRank rank,
     Func<Task<bool>> tryInheritAsync,
     Func<NodeId, Task<bool>> isRunningAsync,
-    Func<Electorate, Electorate, Task> changeAsync,
+    Predicate<LogId> isDrained,
+    Func<Topology, ClusterSettings, Task> changeAsync,
     TimeProvider time
 )
 {
@@ -31,8 +36,10 @@ internal sealed class VoterChanges(
 
     private static readonly TimeSpan BetweenTries = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan BetweenLateTries = TimeSpan.FromSeconds(5); // a better voter may be unable to lead for hours
+    private static readonly TimeSpan DeputyStays = TimeSpan.FromSeconds(2); // the leader that it has replaced may be about to fail again
 
-    private Deadline _nextTry;
+    private Deadline _nextTry = rank.Log.IsMain ? default : Deadline.After(DeputyStays, time);
+    private (Topology? Under, ImmutableArray<SetLog> Logs) _planned;
     private Task _changing = Task.CompletedTask;
     private int _handOvers;
     private bool _couldLead = true;
@@ -59,7 +66,7 @@ internal sealed class VoterChanges(
             log.HandOver(successors[_handOvers++ % successors.Count]);
         }
 
-        if (_changing.IsCompleted)
+        if (rank.Log.IsMain && _changing.IsCompleted)
         {
             _changing = ChangeAsync(cluster.Now);
         }
@@ -79,7 +86,7 @@ internal sealed class VoterChanges(
         {
             if (await tryInheritAsync())
             {
-                await changeAsync(present, VoterChoice.Next(present, present.Voters.Members));
+                await ChangeToAsync(VoterChoice.Next(present, present.Voters.Members));
             }
 
             return;
@@ -87,15 +94,45 @@ internal sealed class VoterChanges(
 
         if (!present.Former.IsEmpty)
         {
-            await changeAsync(present, present with { Former = [] });
+            await ChangeToAsync(present with { Former = [] });
+            return;
+        }
+
+        if (WithWantedSetLogs(now) is { } settings)
+        {
+            await changeAsync(now.Topology, settings);
             return;
         }
 
         var wanted = VoterChoice.Wanted(now.Topology, present.Voters.Members);
         if (!wanted.SequenceEqual(present.Voters.Members) && await AreReadyAsync(now, wanted))
         {
-            await changeAsync(present, VoterChoice.Next(present, wanted));
+            await ChangeToAsync(VoterChoice.Next(present, wanted));
         }
+
+        Task ChangeToAsync(Electorate next) => changeAsync(now.Topology, now.Topology.Settings with { Electorate = next });
+    }
+
+    // Returns null if the set logs are as they should be.
+    private ClusterSettings? WithWantedSetLogs(ClusterSnapshot now)
+    {
+        var settings = now.Topology.Settings;
+        if (_planned.Under != now.Topology)
+        {
+            _planned = (now.Topology, SetLogChoice.Next(now.Ring));
+        }
+
+        var ending = settings.SetLogs.Where(static each => each.IsEnding).Select(static each => each.Id).ToList();
+        var wanted = _planned.Logs.RemoveAll(each => ending.Contains(each.Id) && isDrained(each.Id));
+        if (wanted.SequenceEqual(settings.SetLogs))
+        {
+            return null;
+        }
+
+        // A new generation ends the term of any leader that does not know yet, and could lend to a log after it has been dropped.
+        var present = settings.Electorate!;
+        var endsMore = wanted.Any(each => each.IsEnding && !ending.Contains(each.Id));
+        return settings with { SetLogs = wanted, Electorate = endsMore ? VoterChoice.Next(present, present.Voters.Members) : present };
     }
 
     // The change ends this term, and only a leader could undo it. So the new voters have to be able to elect one, and to commit.

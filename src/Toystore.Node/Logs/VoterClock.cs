@@ -17,6 +17,9 @@ internal sealed class VoterClock(LogOptions options, TimeProvider time, ILogger 
     /// <summary>Notes that the loop begins to work.</summary>
     public void BeginWork() => _busySince = time.GetTimestamp();
 
+    /// <summary>Skips a time in which the log has rested.</summary>
+    public void Skip(TimeSpan rested) => _skipped += rested;
+
     /// <summary>Skips the time for which the loop has worked since the last call, if that was long.</summary>
     public void SkipWork()
     {

@@ -32,7 +32,7 @@ internal sealed class VoterDisks(CurrentCluster cluster, LogStore store, LeaderR
     /// <summary>Returns the state of this node's disk, or the one that a voter has last reported. That of any other node is Done.</summary>
     public StoreWrite StateOf(NodeId node) =>
         node == cluster.Now.Self ? Own
-        : _troubled.TryGetValue(node, out var disk) && cluster.Now.Electorate!.Voters.Members.Contains(node) ? disk
+        : _troubled.TryGetValue(node, out var disk) && rank.Electorate.Voters.Members.Contains(node) ? disk
         : StoreWrite.Done;
 
     /// <summary>Returns this node's answer to another voter's message.</summary>

@@ -18,6 +18,7 @@ internal sealed class VoterLinks : IDisposable
     private static readonly TimeSpan MessageTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<NodeId, Deadline> _askAt = [];
+    private readonly LogId _log;
     private readonly CurrentCluster _cluster;
     private readonly IPeers _peers;
     private readonly VoterDisks _disks;
@@ -27,6 +28,7 @@ internal sealed class VoterLinks : IDisposable
     private readonly KeepAlive _keepAlive;
 
     public VoterLinks(
+        LogId log,
         CurrentCluster cluster,
         IPeers peers,
         VoterDisks disks,
@@ -35,13 +37,14 @@ internal sealed class VoterLinks : IDisposable
         TimeProvider time
     )
     {
+        _log = log;
         _cluster = cluster;
         _peers = peers;
         _disks = disks;
         _noteUnreached = noteUnreached;
         _heartbeat = heartbeat;
         _time = time;
-        _keepAlive = new KeepAlive((to, bytes) => _ = CallAsync(to, new PeerRequest.ToVoter(bytes)), heartbeat, time);
+        _keepAlive = new KeepAlive((to, bytes) => _ = CallAsync(to, new PeerRequest.ToVoter(bytes) { Log = log }), heartbeat, time);
     }
 
     /// <summary>Sends a message, which may be lost.</summary>
@@ -62,10 +65,10 @@ internal sealed class VoterLinks : IDisposable
             _askAt[to] = Deadline.After(_heartbeat / 2, _time);
         }
 
-        _ = CallAsync(to, new PeerRequest.ToVoter(bytes.WrittenMemory) { IsOneWay = isOneWay });
+        _ = CallAsync(to, new PeerRequest.ToVoter(bytes.WrittenMemory) { Log = _log, IsOneWay = isOneWay });
     }
 
-    /// <summary>Stops repeating heartbeats, since this node no longer leads.</summary>
+    /// <summary>Stops repeating heartbeats, since this node no longer leads, or the log rests.</summary>
     public void EndHeartbeats() => _keepAlive.Clear();
 
     public void Dispose() => _keepAlive.Dispose();

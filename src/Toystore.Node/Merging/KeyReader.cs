@@ -34,7 +34,7 @@ internal sealed class KeyReader(
         }
 
         // The copies lag behind the log, however many of them answer, and those of a region may lack any write of the voters.
-        var mayLag = cluster.View == OwnerView.Fallback || !outside.IsWrittenHere(reading.Record);
+        var mayLag = cluster.View == OwnerView.Fallback || !outside.IsWrittenHere(Slot.Of(key), reading.Record);
         return mayLag && reading.Certainty > Certainty.Lagging ? reading with { Certainty = Certainty.Lagging } : reading;
     }
 

@@ -101,9 +101,10 @@ internal sealed class ClusterView(
     public ValueTask<RingStatus> RingAsync(CancellationToken cancellationToken = default)
     {
         var snapshot = cluster().Whole;
-        if (_ranges is not { } known || known.Ring != snapshot.Ring)
+        var leader = log.KnownLeader;
+        if (_ranges is not { } known || known.Ring != snapshot.Ring || known.Leader != leader)
         {
-            _ranges = known = new RangesOfRing(snapshot.Ring, RangesOf(snapshot.Ring));
+            _ranges = known = new RangesOfRing(snapshot.Ring, leader, RangesOf(snapshot, leader));
         }
 
         var members = snapshot
@@ -163,7 +164,9 @@ internal sealed class ClusterView(
             standIns.Add(node.ToString());
         }
 
-        var leader = snapshot.IsLocal(key.Span) ? null : log.OwnLeader ?? (await StatusAsync(cancellationToken)).Log?.Leader;
+        var leader = snapshot.IsLocal(key.Span)
+            ? null
+            : snapshot.SetLogOf(slot)?.Leader.ToString() ?? log.OwnLeader ?? (await StatusAsync(cancellationToken)).Log?.Leader;
         return new KeyPlacement(slot.Index, Names(snapshot.Ring.Owners(slot)), standIns) { Leader = leader };
     }
 
@@ -326,8 +329,9 @@ internal sealed class ClusterView(
         return string.Join(" ", parts) + copies;
     }
 
-    private static List<SlotRange> RangesOf(Ring ring)
+    private static List<SlotRange> RangesOf(ClusterSnapshot snapshot, NodeId? mainLeader)
     {
+        var ring = snapshot.Ring;
         var ranges = new List<SlotRange>();
         for (var first = 0; first < Slot.Count; )
         {
@@ -342,6 +346,7 @@ internal sealed class ClusterView(
                 new SlotRange(first, next - 1, Names(placement.Readable))
                 {
                     Becoming = placement.Stage == MoveStage.Settled ? null : Names(placement.New),
+                    Leader = (snapshot.SetLogOf(new Slot((ushort)first))?.Leader ?? mainLeader)?.ToString(),
                 }
             );
             first = next;
@@ -356,5 +361,5 @@ internal sealed class ClusterView(
     private static string[] Names(ReadOnlySpan<NodeId> nodes) => Array.ConvertAll(nodes.ToArray(), static node => node.ToString());
 
     /// <summary>The ranges of slots with the same owners, in one ring.</summary>
-    private sealed record RangesOfRing(Ring Ring, IReadOnlyList<SlotRange> Ranges);
+    private sealed record RangesOfRing(Ring Ring, NodeId? Leader, IReadOnlyList<SlotRange> Ranges);
 }

@@ -10,7 +10,13 @@ using Toystore.Node.Running;
 namespace Toystore.Node.Operators;
 
 /// <summary>The log as this node sees it, for operators and for clients that want its leader. Safe to call from any thread.</summary>
-internal sealed class LogView(ReplicatedLog log, LeaderFinder finder, OutsideVersions outside, CurrentCluster cluster)
+internal sealed class LogView(
+    ReplicatedLog log,
+    LeaderFinder finder,
+    Func<IEnumerable<Tenure>> tenures,
+    OutsideVersions outside,
+    CurrentCluster cluster
+)
 {
     /// <inheritdoc cref="LeaderFinder.IsSilent"/>
     public bool IsLeaderSilent => finder.IsSilent;
@@ -18,10 +24,13 @@ internal sealed class LogView(ReplicatedLog log, LeaderFinder finder, OutsideVer
     /// <inheritdoc cref="NodeStatus.Leader"/>
     public string? OwnLeader => log.Tenure is not null && !log.IsLeading ? null : log.Leader?.Node.ToString();
 
-    /// <summary>The committed records that each owner lacks; none unless this node leads.</summary>
-    public IEnumerable<OwedWrites> Owed => Tenure?.Owed ?? [];
+    /// <summary>The main log's leader as far as this node knows without asking; null if it knows none.</summary>
+    public NodeId? KnownLeader => (log.Leader ?? finder.Route?.Leader)?.Node;
 
-    private Tenure? Tenure => log.Tenure as Tenure;
+    /// <summary>The committed records that each owner lacks; none unless this node leads.</summary>
+    public IEnumerable<OwedWrites> Owed => tenures().SelectMany(static tenure => tenure.Owed);
+
+    private List<NodeId> LaggingOwners => [.. tenures().SelectMany(static tenure => tenure.LaggingOwners).Distinct()];
 
     /// <summary>Returns the state of the log according to the members that have answered.</summary>
     public static LogStatus StatusOf(Electorate electorate, List<MemberStatus> members)
@@ -46,7 +55,8 @@ internal sealed class LogView(ReplicatedLog log, LeaderFinder finder, OutsideVer
     {
         var now = cluster.Now;
         var isVoter = now.Electorate?.Voters.Members.Contains(now.Self) == true;
-        var behind = Owed.ToDictionary(static owed => owed.Owner.ToString(), static owed => owed.Age.TotalSeconds);
+        var behind = Owed.GroupBy(static owed => owed.Owner.ToString(), static owed => owed.Age.TotalSeconds)
+            .ToDictionary(static ages => ages.Key, static ages => ages.Max());
         if (outside.OldestAge() is { } age)
         {
             behind[now.Self.ToString()] = Math.Max(age.TotalSeconds, behind.GetValueOrDefault(now.Self.ToString()));
@@ -55,9 +65,10 @@ internal sealed class LogView(ReplicatedLog log, LeaderFinder finder, OutsideVer
         return status with
         {
             Leader = isVoter ? OwnLeader : null,
+            LeaderLoad = log.Tenure is null ? null : Math.Round(log.Load.Share, 2),
             CannotVote = isVoter && log.Readiness != Readiness.Ready,
             SecondsBehind = behind.Count > 0 ? behind : null,
-            LaggingOwners = Tenure?.LaggingOwners is [_, ..] owners ? NamesOf(owners) : null,
+            LaggingOwners = LaggingOwners is [_, ..] owners ? NamesOf(owners) : null,
         };
     }
 
@@ -68,13 +79,13 @@ internal sealed class LogView(ReplicatedLog log, LeaderFinder finder, OutsideVer
         meter.CreateObservableCounter("toystore.leader.takeovers", () => log.Takeovers, "{term}", "Elections that this node has won.");
         meter.CreateObservableGauge(
             "toystore.leader.backlog",
-            () => Tenure?.BacklogBytes ?? 0,
+            () => tenures().Sum(static tenure => tenure.BacklogBytes),
             "By",
             "Records that the leader keeps until enough owners have stored them."
         );
         meter.CreateObservableGauge(
             "toystore.leader.stalled",
-            () => Tenure?.LaggingOwners is [_, ..] ? 1L : 0,
+            () => LaggingOwners is [_, ..] ? 1L : 0,
             "{leader}",
             "1 while writes wait for owners that lag."
         );

@@ -11,6 +11,7 @@ namespace Toystore.Node.Operators;
 internal static class ProblemRules
 {
     private const double FloorStalledSecondsMax = 3600;
+    private const double LeaderLoadMax = 0.5; // the same thread also serves sockets
     private const double LagSecondsMax = 60;
     private const double BackupGraceSeconds = 300;
     private static readonly TimeSpan CertificateNotice = TimeSpan.FromDays(30);
@@ -20,6 +21,7 @@ internal static class ProblemRules
         [
             .. MissingLeader(status),
             .. UnreachableRegions(status),
+            .. SetLogsWithoutMajority(status, topology),
             .. LaggingOwners(status),
             .. WrongClocks(status),
             .. DisputedClocks(status),
@@ -29,6 +31,7 @@ internal static class ProblemRules
             .. SmallRegions(status),
             .. OverdueBackup(status),
             .. CollectionsThatDoNotFit(status),
+            .. BusyLeader(status, topology),
             .. ManyOwnerSets(status, topology),
             .. StalledFloor(status),
             .. UnfinishedUpgrade(status),
@@ -67,6 +70,49 @@ internal static class ProblemRules
                 [],
                 "No voter leads the log, so commands wait or fail.",
                 "An election takes a few seconds. If this lasts, check the links between the voters, their disks, and `toystore events`."
+            );
+    }
+
+    private static IEnumerable<ClusterProblem> SetLogsWithoutMajority(ClusterStatus status, Topology topology)
+    {
+        var away = status.Members.Where(static member => !member.Reachable).Select(static member => member.Id).ToHashSet();
+        var stopped = topology
+            .Settings.SetLogs.Select(static log => log.Electorate.Voters)
+            .Where(voters => voters.Members.Count(voter => !away.Contains($"{voter}")) < voters.Needed)
+            .ToList();
+        if (stopped.Count > 0 && status.Log is { Leader: not null })
+        {
+            var missing = stopped.SelectMany(static voters => voters.Members).Distinct().Order().Select(static voter => $"{voter}");
+            List<string> nodes = [.. missing.Where(away.Contains)];
+            yield return new(
+                ClusterProblem.NoMajority,
+                nodes,
+                Invariant(
+                    $"{stopped.Count} of {topology.Settings.SetLogs.Length} set logs lack a majority of their voters. Atomic operations on their slots are refused."
+                ),
+                $"Start {string.Join(", ", nodes)}, or check the network. If they are lost for good, remove them from the cluster."
+            );
+        }
+    }
+
+    private static IEnumerable<ClusterProblem> BusyLeader(ClusterStatus status, Topology topology)
+    {
+        var atHome = status.Members.Count(member => member.Region == topology.Regions.Home);
+        var setOrder = "If your programs await a command before they send one that depends on it, run `toystore cluster set order slot`.";
+        var remedy =
+            atHome <= topology.Quorums.Copies && topology.Settings.Order == CommandOrder.All ? $"Add nodes. {setOrder}"
+            : atHome <= topology.Quorums.Copies ? "Add nodes with `toystore serve --join HOST:PORT`."
+            : topology.Settings.Order == CommandOrder.All ? setOrder
+            : "It runs the transactions and scripts that span slots. Give the keys of each one hash tag, as in {cart:17}:items.";
+        return from member in status.Members
+            where member.Node?.LeaderLoad > LeaderLoadMax
+            select new ClusterProblem(
+                ClusterProblem.BusyLeader,
+                [member.Id],
+                Invariant(
+                    $"The leader {member.Id} runs commands {100 * member.Node!.LeaderLoad:0} % of the time, on one thread. That limits the whole cluster."
+                ),
+                remedy
             );
     }
 

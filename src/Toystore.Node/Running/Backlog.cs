@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Core.Bytes;
+using Toystore.Core.Logs;
 using Toystore.Core.Placement;
 using Toystore.Node.Copies;
 
@@ -17,7 +18,7 @@ namespace Toystore.Node.Running;
 /// </code>
 /// The records stay here until the log is cut.
 /// </remarks>
-internal sealed class Backlog
+internal sealed class Backlog(LogId log = default)
 {
     private const int PartWeightMax = 256 << 10;
     private const int KeptCapacityMax = 64; // of a clean slot's dictionary
@@ -27,6 +28,9 @@ internal sealed class Backlog
 
     /// <summary>Raised when a clean slot gets an effect.</summary>
     public event Action<DirtySlot>? Dirtied;
+
+    /// <summary>The slots that the log holds. Only those get effects.</summary>
+    public Loans Loans { get; } = new(log);
 
     /// <summary>The number of each slot's last records.</summary>
     public SlotNumbers Numbers { get; } = new();
@@ -116,6 +120,13 @@ internal sealed class Backlog
                 dirty.Effects.TrimExcess();
             }
         }
+    }
+
+    /// <summary>Notes that a slot has come from another log, or has gone to one.</summary>
+    public void Add(Handover handover, LogId borrower)
+    {
+        Numbers[handover.Slot] = Math.Max(Numbers[handover.Slot], handover.Number);
+        Loans.Note(handover.Slot, handover.Count, borrower);
     }
 
     /// <summary>Adds sealed records, whose first effect is in the entry that begins at an index.</summary>

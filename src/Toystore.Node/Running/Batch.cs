@@ -228,6 +228,12 @@ internal sealed class Attempts(ulong seed)
     /// <summary>The writing behind that it waits for; null if it waits for none.</summary>
     public Task<bool>? Flush { get; set; }
 
+    /// <summary>The replies of the set logs to which it was passed on; null until it is.</summary>
+    public Task<AllSlotsRunner.Answer[]>? OfSetLogs { get; set; }
+
+    /// <summary>For a barrier, the number of those that had begun when it came.</summary>
+    public long? BarriersBefore { get; set; }
+
     /// <summary>The query that it waits for, whose result is its error or null; null if it waits for none.</summary>
     public Task<Reply?>? Query { get; set; }
 }

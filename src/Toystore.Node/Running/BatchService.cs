@@ -55,6 +55,11 @@ internal sealed class BatchService(
         var now = cluster.Now;
         if (via == now.Self)
         {
+            if (operations.Length == 0)
+            {
+                log.NoteQuestion();
+            }
+
             // A try that is given up may go on filling its footprints.
             var own = Footprint.AreWanted(operations) ? Array.ConvertAll(operations, WithOwnFootprint) : operations;
             var running = RunAsync(named, own, deadline).AsTask();
@@ -66,7 +71,9 @@ internal sealed class BatchService(
         // PeerService on the other node passes this request to AnswerAsync.
         var digests = mayUseDigests ? _scripts.Choose(new NodeId(named.Term.Nonce), operations) : null;
         var bytes = Encode(named with { SenderConfirms = log.Confirms(named.Term) }, operations, digests);
-        var answer = BatchAnswer.Of(await peers.CallAsync(via, now.Epoch, new PeerRequest.RunBatch(bytes), deadline, cancellationToken));
+        var answer = BatchAnswer.Of(
+            await peers.CallAsync(via, now.Epoch, new PeerRequest.RunBatch(bytes) { Log = rank.Log }, deadline, cancellationToken)
+        );
 
         // A leader that has been replaced may have read its successor's records from the copies, beside older keys in its memory.
         return answer is BatchAnswer.Ran { IsConfirmed: false } && !log.Confirms(named.Term) ? BatchAnswer.Interrupted.Instance : answer;
@@ -76,10 +83,18 @@ internal sealed class BatchService(
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<PeerReply> AnswerAsync(ReadOnlyMemory<byte> message, Deadline deadline)
     {
+        var from = new ByteReader(message);
+        _ = from.U8(max: PassedOn);
+        var named = BatchTry.Read(ref from);
+        if (from.IsAtEnd)
+        {
+            log.NoteQuestion();
+        }
+
         var now = cluster.Now;
         if (message.Span is [Direct, ..] && log.Leader is { Node: var leader } && leader != now.Self)
         {
-            var passedOn = new PeerRequest.RunBatch((byte[])[PassedOn, .. message.Span[1..]]);
+            var passedOn = new PeerRequest.RunBatch((byte[])[PassedOn, .. message.Span[1..]]) { Log = rank.Log };
             var reply = await peers.CallAsync(leader, now.Epoch, passedOn, deadline, CancellationToken.None);
             if (reply is PeerReply.Unreachable or PeerReply.Lost)
             {
@@ -92,9 +107,6 @@ internal sealed class BatchService(
                 : BatchAnswer.Of(reply).ToReply();
         }
 
-        var from = new ByteReader(message);
-        _ = from.U8(max: PassedOn);
-        var named = BatchTry.Read(ref from);
         var operations =
             from.HasFailed ? null
             : from.IsAtEnd ? []

@@ -64,15 +64,26 @@ internal sealed class CallReceipts(TimeProvider time)
     public CallReceipt? Keep(CallTry call, Reply reply) =>
         Settles(reply) ? Keep(call.Lane, call.Number, OperationCodec.Encode([reply])) : default(CallReceipt?);
 
-    /// <summary>Reads a receipt that an earlier leader has logged.</summary>
-    public void Replay(ref ByteReader from) => Keep(lane: from.U64(), number: (long)from.U64(), from.Counted().ToArray());
+    /// <summary>Keeps a receipt that an earlier leader has logged.</summary>
+    public void Replay(CallReceipt receipt) => Keep(receipt.Lane, receipt.Number, receipt.Reply.ToArray());
+
+    /// <summary>Keeps a receipt of another log, unless it is outdated. Returns true if it has to be logged.</summary>
+    public bool TryKeep(CallReceipt receipt)
+    {
+        var isNew = receipt.Number > _byLane.GetValueOrDefault(receipt.Lane).Number && receipt.Number > Horizon;
+        if (isNew)
+        {
+            Replay(receipt);
+        }
+
+        return isNew;
+    }
+
+    /// <summary>Notes that writes up to a number may have run without a trace.</summary>
+    public void RaiseHorizon(long horizon) => Horizon = Math.Max(Horizon, horizon);
 
     /// <summary>Forgets all receipts, at a checkpoint. It repeats those that still count.</summary>
-    public void Restart(long horizon)
-    {
-        Horizon = horizon;
-        _byLane.Clear();
-    }
+    public void Clear() => _byLane.Clear();
 
     /// <summary>Forgets the lanes that have been silent for a minute, and the oldest of those beyond the limits.</summary>
     public void ForgetOld()
@@ -109,7 +120,7 @@ internal sealed class CallReceipts(TimeProvider time)
 
     private void Forget(CallReceipt receipt)
     {
-        Horizon = Math.Max(Horizon, receipt.Number);
+        RaiseHorizon(receipt.Number);
         _byLane.Remove(receipt.Lane);
     }
 }
@@ -124,7 +135,10 @@ internal readonly record struct CallReceipt(ulong Lane, long Number, ReadOnlyMem
     /// <summary>The approximate length in an entry, in bytes.</summary>
     public long Bytes => 20 + Reply.Length;
 
-    /// <summary>Writes what <see cref="CallReceipts.Replay"/> reads.</summary>
+    /// <summary>Reads what <see cref="Write"/> has written.</summary>
+    public static CallReceipt Read(ref ByteReader from) => new(from.U64(), (long)from.U64(), from.Counted(), KeptUntil: default);
+
+    /// <summary>Writes the receipt.</summary>
     public void Write(ByteWriter to)
     {
         to.U64(Lane);

@@ -15,6 +15,7 @@ internal sealed class CommandRunner(
     Execution execution,
     LongRuns longRuns,
     WriteBehind behind,
+    AllSlotsRunner allSlots,
     KeyWaiters waiters,
     OperationQueries queries,
     NodeLimits limits,
@@ -116,6 +117,8 @@ internal sealed class CommandRunner(
             case RunOutcomeKind.NeedsKeys:
                 attempts.Found.UnionWith(outcome.Missing.Where(key => !attempts.Unloaded.ContainsKey(key)));
                 return ExcessOf(batch.Operations[index], attempts);
+            case RunOutcomeKind.NeedsQuery when allSlots.IsOfSetLog && ConcernsAllSlots(outcome.Needed.Query):
+                return Reply.SendToMain.Instance;
             case RunOutcomeKind.NeedsThread or RunOutcomeKind.NeedsQuery when !batch.IsAlone:
                 return Reply.SendAlone.Instance;
             case RunOutcomeKind.NeedsThread:
@@ -128,6 +131,8 @@ internal sealed class CommandRunner(
                 return null;
         }
     }
+
+    private static bool ConcernsAllSlots(Query query) => query is Query.MoreKeys or Query.AllKeys or Query.Counts;
 
     // Counts the records that changes would write. A short request may create or delete a collection with a million.
     private static long RecordsOf(Keyspace keys, int firstChange)
@@ -279,7 +284,15 @@ internal sealed class CommandRunner(
     private async Task<Reply?> AskAsync(Operation operation, Query query, QueryState state)
     {
         // Listings and counts read the copies, so those must first get all that memory has.
-        if (query is Query.MoreKeys or Query.AllKeys or Query.Counts or Query.UpToDate)
+        if (ConcernsAllSlots(query))
+        {
+            workspace.Flush();
+            if (await allSlots.FlushAsync() is { } refusal)
+            {
+                return refusal;
+            }
+        }
+        else if (query is Query.UpToDate)
         {
             workspace.Flush();
             behind.SealAll();

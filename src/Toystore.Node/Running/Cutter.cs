@@ -34,6 +34,9 @@ internal sealed class Cutter(
     private long _bytesAtLastCut = -1; // the log has more to cut if it has grown since
     private Step _step = new Step.Idle();
 
+    /// <summary>True if the log is cut as far as it can be.</summary>
+    public bool IsIdle => _step is Step.Idle && backlog.Sealed.Count == 0 && behind.FirstUnsealed is null;
+
     /// <summary>Takes the next step, if it is due.</summary>
     public void Work()
     {
@@ -131,8 +134,11 @@ internal sealed class Cutter(
     {
         foreach (var slot in backlog.Numbers.Below(positions).Slots())
         {
-            entries.Seal(slot);
-            backlog.Numbers[slot] = Math.Max(backlog.Numbers[slot], positions[slot]);
+            if (backlog.Loans.Holds(slot))
+            {
+                entries.Seal(slot);
+                backlog.Numbers[slot] = Math.Max(backlog.Numbers[slot], positions[slot]);
+            }
         }
     }
 

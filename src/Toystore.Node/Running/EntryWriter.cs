@@ -22,7 +22,7 @@ internal enum EntryItem : byte
     /// <summary>A sender, the number of its batch, <see cref="BatchReceipt.End"/>, and some replies.</summary>
     Receipt = 4,
 
-    /// <summary>A <see cref="RecordPart"/> that outlives a cut.</summary>
+    /// <summary>A <see cref="RecordPart"/> that outlives a cut, or has come from another log.</summary>
     Remaining = 5,
 
     /// <summary>The last number of each slot, and <see cref="Receipts.Horizon"/>.</summary>
@@ -31,8 +31,14 @@ internal enum EntryItem : byte
     /// <summary>A <see cref="Running.CallReceipt"/>.</summary>
     CallReceipt = 7,
 
-    /// <summary>The <see cref="CallReceipts.Horizon"/>, in a checkpoint. The receipts that still count follow it.</summary>
+    /// <summary>The <see cref="CallReceipts.Horizon"/>. In a checkpoint, the receipts that still count follow it.</summary>
     CallHorizon = 8,
+
+    /// <summary>A <see cref="Running.Handover"/>, and the log that has borrowed the slot.</summary>
+    Handover = 9,
+
+    /// <summary>All <see cref="Running.Loans"/>, in a checkpoint.</summary>
+    Loans = 10,
 }
 
 /// <summary>
@@ -51,6 +57,7 @@ internal sealed class EntryWriter(ReplicatedLog log, Backlog backlog)
     private List<Action>? _termActions;
     private bool _needsRound; // true if an action needs a majority to confirm the term
     private long _appendedBytes;
+    private long _first; // the lowest number that a slot may have here
 
     /// <summary>The index at which the entry will begin.</summary>
     public long Index => log.NextIndex;
@@ -64,24 +71,30 @@ internal sealed class EntryWriter(ReplicatedLog log, Backlog backlog)
     /// <summary>The length of all entries of this term so far, in bytes.</summary>
     public long Bytes => _appendedBytes + _entry.WrittenCount;
 
+    /// <summary>True if no action waits for a commit or a confirmation.</summary>
+    public bool IsIdle => _unconfirmed.Count == 0 && _awaitingTerm.Count == 0;
+
+    /// <summary>Returns the number from which records go on after a break in the topology with this number.</summary>
+    public static long LeapOf(ulong since) => (long)since << NumberBits;
+
+    /// <summary>True if a break lies between two numbers.</summary>
+    public static bool IsLeap(long from, long to) => from >> NumberBits != to >> NumberBits;
+
     /// <summary>Seals what earlier leaders have left dirty, so that the copies can answer for every key.</summary>
     /// <param name="unbrokenSince">See <see cref="Electorate.UnbrokenSince"/>.</param>
     public void BeginTerm(ulong unbrokenSince)
     {
         // After a break, owners may have stored records that this log lacks. Their positions must not count, so the numbers leap.
-        var first = (long)unbrokenSince << NumberBits;
-        var earlier = backlog.Sealed.FindAll(each => each.Part.Number < first);
-        backlog.Sealed.RemoveAll(each => each.Part.Number < first);
-        foreach (var slot in backlog.Numbers.Below(SlotNumbers.Of(_ => first)).Slots())
+        _first = LeapOf(unbrokenSince);
+        Predicate<SealedPart> isEarlier = each => each.Part.Number < _first && backlog.Loans.Holds(each.Part.Slot);
+        var earlier = backlog.Sealed.FindAll(isEarlier);
+        backlog.Sealed.RemoveAll(isEarlier);
+        foreach (var slot in backlog.Numbers.Below(SlotNumbers.Of(slot => backlog.Loans.Holds(slot) ? _first : 0)).Slots())
         {
-            backlog.Numbers[slot] = first;
+            backlog.Numbers[slot] = _first;
         }
 
-        foreach (var (part, _, _) in earlier)
-        {
-            RecordPart.ReadRecords(part.Bytes)!.ForEach(record => Add(part.Slot, new Effect(record.Key, record.Container)));
-        }
-
+        earlier.ForEach(each => AddAsEffects(each.Part));
         backlog.Dirty.ToList().ForEach(dirty => Seal(dirty.Slot));
     }
 
@@ -105,6 +118,40 @@ internal sealed class EntryWriter(ReplicatedLog log, Backlog backlog)
             backlog.Seal(dirty, number);
         }
     }
+
+    /// <summary>Seals a slot, and gives it to another log.</summary>
+    public void Give(Slot slot, LogId receiver)
+    {
+        Seal(slot);
+        Add(new Handover(slot, backlog.Loans.CountOf(slot) + 1, backlog.Numbers[slot]), borrower: receiver);
+    }
+
+    /// <summary>Takes a slot from another log, with those of its uncut records that are new here.</summary>
+    public void Take(Handover handover, IEnumerable<RecordPart> parts)
+    {
+        var slot = handover.Slot;
+        Seal(slot); // only a log that has lost entries has effects there
+        var last = backlog.Numbers[slot];
+        var number = Math.Max(handover.Number, Math.Max(last, _first));
+        Add(handover with { Number = number }, borrower: LogId.Main);
+        foreach (var part in parts)
+        {
+            if (number != handover.Number)
+            {
+                AddAsEffects(part);
+            }
+            else if (part.Number > last)
+            {
+                part.Write(Begin(EntryItem.Remaining));
+                backlog.Add(part, Index);
+            }
+        }
+
+        Seal(slot);
+    }
+
+    /// <summary>Adds the horizon of numbered writes.</summary>
+    public void AddHorizon(CallReceipts receipts) => Begin(EntryItem.CallHorizon).U64((ulong)receipts.Horizon);
 
     /// <summary>Adds replies of a batch.</summary>
     public void Add(BatchReceipt receipt, ReadOnlyMemory<byte> replies)
@@ -130,7 +177,12 @@ internal sealed class EntryWriter(ReplicatedLog log, Backlog backlog)
             receipt.Logged.ForEach(replies => Add(receipt, replies));
         }
 
-        Begin(EntryItem.CallHorizon).U64((ulong)receipts.Calls.Horizon);
+        if (backlog.Loans.HaveBegun)
+        {
+            backlog.Loans.Write(Begin(EntryItem.Loans));
+        }
+
+        AddHorizon(receipts.Calls);
         foreach (var receipt in receipts.Calls.All)
         {
             Add(receipt);
@@ -181,6 +233,17 @@ internal sealed class EntryWriter(ReplicatedLog log, Backlog backlog)
         RunReached();
         IsStuck = CommittedBefore > 0 && log.Disks.AreTooFew;
     }
+
+    private void Add(Handover handover, LogId borrower)
+    {
+        var to = Begin(EntryItem.Handover);
+        handover.Write(to);
+        to.Number(borrower.Value);
+        backlog.Add(handover, borrower);
+    }
+
+    private void AddAsEffects(RecordPart part) =>
+        RecordPart.ReadRecords(part.Bytes)!.ForEach(record => Add(part.Slot, new Effect(record.Key, record.Container)));
 
     private void Append()
     {

@@ -30,13 +30,13 @@ internal sealed class GetRunner(CurrentCluster cluster, HotKeys keys, KeyLoader 
         var isLoading = false;
         foreach (var key in _keys)
         {
-            if (_reply.WrittenCount + _namedBytes >= GatheredGets.ReplyBytesMax || cluster.Now.IsLocal(key.Span))
+            var slot = Slot.Of(key);
+            if (_reply.WrittenCount + _namedBytes >= GatheredGets.ReplyBytesMax || cluster.Now.IsLocal(key.Span) || !keys.Holds(slot))
             {
                 to.Count(GatheredGets.Unread);
                 continue;
             }
 
-            var slot = Slot.Of(key);
             var hot = keys.Find(key);
             if (hot is null && own.TryPeekValue(slot, key, keys.NeededIn(slot), now, _record, out var range))
             {

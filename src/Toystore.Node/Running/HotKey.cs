@@ -20,6 +20,9 @@ internal sealed class HotKey(Key key)
     /// <summary>The slot of the key.</summary>
     public Slot Slot { get; } = Slot.Of(key);
 
+    /// <summary>The number of the slot's handovers when the key came into memory. After another, the key is void.</summary>
+    public long Handovers { get; init; }
+
     /// <summary>The record under the key. Until <see cref="HasRecord"/>, only the versions that have come from outside the log.</summary>
     public Container Record { get; private set; } = Container.Empty;
 

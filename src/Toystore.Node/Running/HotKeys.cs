@@ -44,19 +44,22 @@ internal sealed class HotKeys(
     /// <summary>The collections that have element records. Safe to use from any thread.</summary>
     public CollectionCache Collections => collections;
 
+    /// <summary>The slots of the keys that a long operation has on another thread. The log cannot give them up.</summary>
+    public HashSet<Slot> BorrowedSlots { get; } = [];
+
     /// <summary>The timestamp of the present turn.</summary>
     public long Timestamp { get; set; }
 
     /// <summary>Returns a key; null if it is not in memory.</summary>
-    public HotKey? Find(Key key) => _keys.GetValueOrDefault(key);
+    public HotKey? Find(Key key) => _keys.TryGetValue(key, out var hot) && !IsVoid(hot) ? hot : null;
 
     /// <summary>Returns a key, loaded or not, and notes that it is in use.</summary>
     public HotKey Use(Key key)
     {
-        if (!_keys.TryGetValue(key, out var hot))
+        if (Find(key) is not { } hot)
         {
-            hot = new HotKey(key);
-            _keys.Add(hot.Key, hot);
+            hot = new HotKey(key) { Handovers = backlog.Loans.HaveBegun ? backlog.Loans.CountOf(Slot.Of(key)) : 0 };
+            _keys[hot.Key] = hot;
             _byAge.Enqueue(hot);
             _bytes += hot.Bytes;
         }
@@ -64,6 +67,23 @@ internal sealed class HotKeys(
         hot.UsedAt = Timestamp;
         return hot;
     }
+
+    /// <inheritdoc cref="Loans.Holds"/>
+    public bool Holds(Slot slot) => backlog.Loans.Holds(slot);
+
+    /// <summary>True if a key's slot has left the log since the key came into memory, so that another log may have changed it.</summary>
+    public bool IsVoid(HotKey hot) => hot.Handovers != backlog.Loans.CountOf(hot.Slot);
+
+    /// <summary>Notes that the log has taken a slot from another.</summary>
+    public void NoteTaken(Slot slot)
+    {
+        _needed[slot] = backlog.NumberWithEffects(slot);
+        names.Drop(slot);
+    }
+
+    /// <summary>Returns the collection of a key, also if only the cache has it; null if it is not in memory.</summary>
+    public CachedCollection? ElementsOf(HotKey hot) =>
+        hot.Elements ?? (collections.Find(hot.Key) is { } cached && cached.Handovers == hot.Handovers ? cached : null);
 
     /// <summary>True if all effects of a key are committed.</summary>
     public bool IsCommitted(HotKey hot) => hot.Index < entries.CommittedBefore;
@@ -130,7 +150,7 @@ internal sealed class HotKeys(
         var owner = Use(ElementKeys.TryGetCollection(record, out var collection) ? collection : record);
         var copy = Key.From(record.Span.ToArray());
         Log(owner, new Effect(copy, container));
-        if ((owner.Elements ?? collections.Find(owner.Key))?.NoteArrival(copy) == false && owner.State != HotKeyState.Loading)
+        if (ElementsOf(owner)?.NoteArrival(copy) == false && owner.State != HotKeyState.Loading)
         {
             SetElements(owner, null);
         }
@@ -146,6 +166,7 @@ internal sealed class HotKeys(
         }
         else
         {
+            elements.Handovers = hot.Handovers;
             collections.NoteUse(elements);
         }
     }
@@ -173,6 +194,12 @@ internal sealed class HotKeys(
         {
             _unvisited--;
             var hot = _byAge.Dequeue();
+            if (IsVoid(hot))
+            {
+                DropVoid(hot);
+                continue;
+            }
+
             if (hot is { Elements: { Entry: null }, State: HotKeyState.Idle, IsAwaited: false })
             {
                 hot.Elements = null; // a busy key would otherwise keep it in memory, whatever the cache's limit
@@ -203,6 +230,17 @@ internal sealed class HotKeys(
         _bytes -= hot.Bytes;
         hot.Take(record, packed);
         _bytes += hot.Bytes;
+    }
+
+    // The key may have come into memory again.
+    private void DropVoid(HotKey hot)
+    {
+        _bytes -= hot.Bytes;
+        if (_keys.GetValueOrDefault(hot.Key) == hot)
+        {
+            _keys.Remove(hot.Key);
+            collections.Remove(hot.Key);
+        }
     }
 
     // The key's collection stays in the cache of collections, which has its own limit, until it expires.

@@ -115,7 +115,7 @@ internal sealed class KeyLoader(
         var wanted = group.ConvertAll(hot => new WantedRecord(hot.Key, keys.NeededIn(hot.Slot)));
         var (copies, failure) = await ReadRecordsAsync(wanted);
         await log.Turn;
-        foreach (var (hot, copy) in group.Zip(copies))
+        foreach (var (hot, copy) in group.Zip(copies).Where(each => !keys.IsVoid(each.First)))
         {
             hot.State = HotKeyState.Idle;
             if (copy is null && failure is not null)
@@ -149,7 +149,7 @@ internal sealed class KeyLoader(
     private bool TryLoadElements(HotKey hot, UnixTime now)
     {
         var head = hot.HeadAt(now)!;
-        hot.Elements ??= collections.Find(hot.Key);
+        hot.Elements = keys.ElementsOf(hot);
         if (hot.IsLoadedAt(now))
         {
             collections.NoteUse(hot.Elements!);
@@ -181,6 +181,11 @@ internal sealed class KeyLoader(
         var failure = await reading;
         await log.Turn;
         collections.NoteLoaded(elements);
+        if (keys.IsVoid(hot))
+        {
+            return;
+        }
+
         hot.State = HotKeyState.Idle;
         if (failure is not null)
         {

@@ -1,5 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Running;
@@ -56,6 +57,18 @@ internal sealed class KeyWaiters(TimeProvider time)
         }
 
         polls?.ForEach(static poll => poll.TrySetResult());
+    }
+
+    /// <summary>Does the same for all keys in some slots.</summary>
+    public void Wake(SlotSet slots)
+    {
+        List<Key> keys;
+        lock (_lock)
+        {
+            keys = [.. _polls.Keys.Where(key => slots.Contains(Slot.Of(key)))];
+        }
+
+        keys.ForEach(Wake);
     }
 
     /// <summary>

@@ -42,6 +42,9 @@ internal sealed class KnownNames
         }
     }
 
+    /// <summary>Drops the list of a slot that has been at another log.</summary>
+    public void Drop(Slot slot) => _slots[slot.Index] = null;
+
     /// <summary>Drops all lists.</summary>
     public void Clear() => Array.Clear(_slots);
 

@@ -12,6 +12,7 @@ namespace Toystore.Node.Running;
 internal sealed class LongRuns(
     ReplicatedLog log,
     Keyspace keys,
+    HotKeys hotKeys,
     Workspace workspace,
     Execution execution,
     EffectPlanner planner,
@@ -56,6 +57,7 @@ internal sealed class LongRuns(
                 keys.Open(hot.Open(workspace.Now));
                 hot.State = HotKeyState.Lent;
                 _borrowed.Add(hot);
+                hotKeys.BorrowedSlots.Add(hot.Slot);
             }
         }
 
@@ -79,6 +81,7 @@ internal sealed class LongRuns(
         _run = null;
         _borrowed.ForEach(static hot => hot.State = HotKeyState.Idle);
         _borrowed.Clear();
+        hotKeys.BorrowedSlots.Clear();
         var effects = _effects;
         _effects = null;
         if (effects is not null)

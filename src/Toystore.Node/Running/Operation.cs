@@ -55,6 +55,12 @@ internal sealed record Operation(IReadOnlyList<WordList> Commands)
     /// <summary>The place of a pop that has waited, and so lets earlier ones go first; null for any other operation.</summary>
     public PlaceInLine? Place { get; init; }
 
+    /// <summary>The slot that chooses the log of an operation which names no keys, but has some; otherwise null. Not sent.</summary>
+    public Slot? RoutedBy { get; init; }
+
+    /// <summary>The log that its earlier tries have pointed to. Only <see cref="Detour.NeedsMain"/> is sent.</summary>
+    public Detour Detour { get; set; }
+
     /// <summary>The times that leaders have reported for it; null while all were short. Not sent.</summary>
     public OperationTimes? Times { get; set; }
 
@@ -211,4 +217,20 @@ internal sealed record Operation(IReadOnlyList<WordList> Commands)
             Keys[KeyCount - 1] = key;
         }
     }
+}
+
+/// <summary>The log to which an <see cref="Operation"/> goes after a try that has not run.</summary>
+internal enum Detour : byte
+{
+    /// <summary>The one that its sender guesses.</summary>
+    None,
+
+    /// <summary>The main log, since the home lacks the slot, or is out of reach.</summary>
+    ToMain,
+
+    /// <summary>The home, since the main log lacks the slot, or is out of reach.</summary>
+    ToHome,
+
+    /// <summary>The main log for good, since the operation has used more than one set log holds.</summary>
+    NeedsMain,
 }

@@ -27,6 +27,7 @@ internal static class OperationCodec
     private const int HasDatabases = 4;
     private const int WantsFootprint = 8;
     private const int IsNumbered = 16;
+    private const int NeedsMain = 32;
     private const int DepthMax = Commands.Scripts.ScriptReplies.NestingMax + 100;
 
     /// <summary>The error in the place of a reply that does not fit into a frame.</summary>
@@ -57,6 +58,8 @@ internal static class OperationCodec
         Stale, // only in answer to a node that has asked for it
         Again,
         Alone,
+        Elsewhere,
+        ToMain,
         DescribedError, // an error with a cause, a code or an excess
     }
 
@@ -205,6 +208,7 @@ internal static class OperationCodec
 
         var flags =
             (operation.IsTransaction ? OfTransaction : 0) | (operation.User is null ? 0 : OfUser) | (hasDatabases ? HasDatabases : 0);
+        flags |= operation.Detour == Detour.NeedsMain ? NeedsMain : 0;
         to.U8((byte)(flags | (operation.Footprint is null ? 0 : WantsFootprint) | (operation.Try is null ? 0 : IsNumbered)));
         operation.Try?.Write(to);
         if (operation.User is { } user)
@@ -264,7 +268,7 @@ internal static class OperationCodec
 
     private static Operation ReadOperation(ref ByteReader from, ScriptDigests? scripts)
     {
-        var flags = from.U8(max: OfTransaction | OfUser | HasDatabases | WantsFootprint | IsNumbered);
+        var flags = from.U8(max: OfTransaction | OfUser | HasDatabases | WantsFootprint | IsNumbered | NeedsMain);
         var numbered = (flags & IsNumbered) != 0 ? CallTry.Read(ref from) : null;
         var user = (flags & OfUser) != 0 ? from.Ascii() : null;
         var isTransaction = (flags & OfTransaction) != 0;
@@ -306,6 +310,7 @@ internal static class OperationCodec
             Place = place,
             User = user,
             Try = numbered,
+            Detour = (flags & NeedsMain) != 0 ? Detour.NeedsMain : Detour.None,
             Watched = watched,
             Foreign = foreign,
             Footprint = (flags & WantsFootprint) != 0 ? new Footprint() : null,
@@ -337,6 +342,8 @@ internal static class OperationCodec
             Reply.Simple => Tag.Simple,
             Reply.SendAgain => Tag.Again,
             Reply.SendAlone => Tag.Alone,
+            Reply.SendElsewhere => Tag.Elsewhere,
+            Reply.SendToMain => Tag.ToMain,
             Reply.Error { Cause: null, Code: RefusalCode.None, Excess: null } => Tag.Error,
             Reply.Error => Tag.DescribedError,
             Reply.Verbatim => Tag.Verbatim,
@@ -448,6 +455,8 @@ internal static class OperationCodec
             Tag.Verbatim => new Reply.Verbatim(ReadText(ref from)),
             Tag.Again => Reply.SendAgain.Instance,
             Tag.Alone => Reply.SendAlone.Instance,
+            Tag.Elsewhere => Reply.SendElsewhere.Instance,
+            Tag.ToMain => Reply.SendToMain.Instance,
             var tag => CompositeOf(tag, ReadReplies(ref from, depth)) ?? Fail(ref from),
         };
 

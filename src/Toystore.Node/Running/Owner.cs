@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using Toystore.Core;
+using Toystore.Core.Logs;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
@@ -34,7 +35,7 @@ internal sealed class Owner(
     private readonly ulong _process = random.Next();
     private readonly TurnOrder _stores = new();
     private readonly ConcurrentStack<WriteGroup> _spareGroups = new(); // as many as one message needs
-    private readonly Dictionary<Slot, (long Number, int Parts, int Losses)> _begun = []; // records of several parts; only in a turn of _stores
+    private readonly Dictionary<(Slot Slot, long Number), (int Parts, int Losses)> _begun = []; // only in a turn of _stores
 
     /// <summary>Answers another node.</summary>
     public async ValueTask<PeerReply> AnswerAsync(ReadOnlyMemory<byte> message) =>
@@ -105,7 +106,7 @@ internal sealed class Owner(
 
     private async Task<OwnerAnswer> StoreAsync(OwnerRequest.Store request)
     {
-        outside.NoteLeader();
+        outside.NoteLeader(LogId.Main);
         using var turn = _stores.Take();
         await turn.Begun;
         var losses = positions.Losses;
@@ -212,22 +213,29 @@ internal sealed class Owner(
         return Array.TrueForAll(await Task.WhenAll(writes), static outcome => outcome == StoreWrite.Done);
     }
 
+    // After a handover two logs stream the same parts, each at its own pace.
     private void NoteStored(RecordPart part, int losses)
     {
-        if (part.Offset > 0 && _begun.GetValueOrDefault(part.Slot) != (part.Number, part.Offset, losses))
+        var name = (part.Slot, part.Number);
+        var stored = _begun.TryGetValue(name, out var begun) && begun.Losses == losses ? begun.Parts : 0;
+        if (part.Offset > stored)
         {
             return; // an earlier part is missing
         }
 
         if (part.IsLast)
         {
-            _begun.Remove(part.Slot);
+            _begun.Remove(name);
             positions.NoteStored(part.Slot, part.Number, losses);
+            return;
         }
-        else
+
+        foreach (var passed in _begun.Keys.Where(each => each.Number <= positions[each.Slot]).ToList())
         {
-            _begun[part.Slot] = (part.Number, part.Offset + 1, losses);
+            _begun.Remove(passed);
         }
+
+        _begun[name] = (Math.Max(stored, part.Offset + 1), losses);
     }
 
     // A slot's future owners copy from this disk once it follows their topology. So records that are reported under an earlier one get

@@ -51,6 +51,7 @@ internal sealed class Receipts(TimeProvider time)
     {
         Horizon = horizon;
         _bySender.Clear();
+        Calls.Clear();
     }
 
     /// <summary>Forgets the senders that have been silent for a minute, as far as their entries are committed.</summary>

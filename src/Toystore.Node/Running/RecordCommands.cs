@@ -2,6 +2,7 @@ using System.Buffers;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Bytes;
+using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Quorum;
@@ -47,12 +48,17 @@ internal static class RecordCommands
     public static Operation Sync(long stamp, IEnumerable<(Key Key, Container Container)> records)
     {
         var bytes = new ArrayBufferWriter<byte>();
+        Slot? first = null;
         foreach (var (key, container) in records)
         {
+            first ??= Slot.Of(key);
             RecordPart.WriteRecord(new ByteWriter(bytes), key, container);
         }
 
-        return OperationOf(Words.Of(NodeCommands.Sync, stamp, bytes.WrittenMemory));
+        return OperationOf(Words.Of(NodeCommands.Sync, stamp, bytes.WrittenMemory)) with
+        {
+            RoutedBy = first,
+        };
     }
 
     /// <summary>True for <see cref="NodeCommands.Sync"/>.</summary>
@@ -71,6 +77,14 @@ internal static class RecordCommands
     /// <summary>Returns <see cref="NodeCommands.Resume"/>.</summary>
     public static Operation Resume(long id) => OperationOf(Words.Of(NodeCommands.Resume, id));
 
+    /// <summary>Returns <see cref="NodeCommands.Trade"/>.</summary>
+    public static Operation Trade(Transfer offer) => OperationOf(Words.Of(NodeCommands.Trade, offer.Encode()));
+
+    /// <summary>True for the operations that wait long, or that writes wait for, and so share no batch.</summary>
+    public static bool GoesAlone(Operation operation) =>
+        operation is { Client: null, IsTransaction: false }
+        && Operation.CommandOf(operation.Commands[0]).Name is NodeCommands.Barrier or NodeCommands.Pause or NodeCommands.Resume;
+
     /// <summary>True for one of these operations.</summary>
     public static bool Has(Operation operation) =>
         !operation.IsTransaction
@@ -85,11 +99,13 @@ internal static class RecordCommands
                     or NodeCommands.Barrier
                     or NodeCommands.Pause
                     or NodeCommands.Resume
+                    or NodeCommands.Trade
             };
 
     /// <summary>True for the operations that write no key of their own, but change the log.</summary>
     public static bool ChangesLog(Operation operation) =>
-        Has(operation) && Operation.CommandOf(operation.Commands[0]).Name is NodeCommands.Sync or NodeCommands.Barrier;
+        Has(operation)
+        && Operation.CommandOf(operation.Commands[0]).Name is NodeCommands.Sync or NodeCommands.Barrier or NodeCommands.Trade;
 
     /// <summary>Encodes a container as a word or a reply.</summary>
     public static byte[] BytesOf(Container container)

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Bytes;
@@ -18,11 +17,12 @@ internal sealed class RecordRunner(
     KeyLoader loader,
     GetRunner gets,
     ConditionalWrites writes,
-    Backlog backlog,
+    AllSlotsRunner allSlots,
+    Admission admission,
+    Transfers transfers,
     EntryWriter entries,
     WriteBehind behind,
     Stamp stamp,
-    LongRuns longRuns,
     Announcer announcer
 )
 {
@@ -43,10 +43,8 @@ internal sealed class RecordRunner(
             NodeCommands.Values => gets.Run(request[1], workspace.Now, batch),
             NodeCommands.Write => Write(request),
             NodeCommands.Sync => Sync(request),
-            NodeCommands.Barrier => Barrier(),
-            NodeCommands.Pause => Pause(request.Integer(1)),
-            NodeCommands.Resume => behind.TryResume(request.Integer(1)) ? Reply.Ok : Reply.Null.Instance,
-            _ => Flush(batch, index),
+            NodeCommands.Trade => Transfer.Decode(request[1]) is { } offer ? new Reply.Bulk(transfers.Trade(offer).Encode()) : Malformed,
+            _ => allSlots.Run(batch.Operations[index], batch.Park(index, seed: 0)),
         };
     }
 
@@ -133,6 +131,11 @@ internal sealed class RecordRunner(
             return Malformed;
         }
 
+        if (!admission.TryAdmit([.. records.Select(static record => record.Key)], needsMain: false, out var detour))
+        {
+            return detour;
+        }
+
         if (!HasPresentStamp(request, word: 1))
         {
             return Reply.Of(stamp.Value);
@@ -158,53 +161,6 @@ internal sealed class RecordRunner(
         return Reply.Ok;
 
         bool IsLent(Key key) => keys.Find(key)?.State == HotKeyState.Lent;
-    }
-
-    // A long operation may have minted its dots already, and they are not in the backlog yet.
-    private Reply.Bulk? Barrier()
-    {
-        if (longRuns.IsBusy)
-        {
-            return null;
-        }
-
-        stamp.Change();
-        return ReplyOf(SlotNumbers.Of(backlog.NumberWithEffects));
-    }
-
-    private Reply? Pause(long id) =>
-        behind.Pause(id) switch
-        {
-            null => Errors.Of(ErrorCause.Busy, "Another backup is taking its cut, or the owners are slow."),
-            { Stored.IsCompleted: true } pause => ReplyOf(pause.Numbers),
-            _ => null,
-        };
-
-    private static Reply.Bulk ReplyOf(SlotNumbers numbers)
-    {
-        var bytes = new ArrayBufferWriter<byte>();
-        numbers.Write(new ByteWriter(bytes));
-        return new Reply.Bulk(bytes.WrittenMemory);
-    }
-
-    private Reply.Boolean? Flush(Batch batch, int index)
-    {
-        var attempts = batch.Park(index, seed: 0);
-        if (attempts.Flush is null)
-        {
-            if (batch.Operations[index].Commands[0].TryInteger(1, out var scope) && (FlushScope)scope == FlushScope.Caches)
-            {
-                announcer.SealCaches();
-            }
-            else
-            {
-                behind.SealAll();
-            }
-
-            attempts.Flush = behind.WhenStoredAsync();
-        }
-
-        return attempts.Flush.IsCompleted ? new Reply.Boolean(attempts.Flush.Result) : null;
     }
 
     private bool HasPresentStamp(WordList request, int word) => request.TryInteger(word, out var named) && named == stamp.Value;

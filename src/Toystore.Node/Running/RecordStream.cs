@@ -78,7 +78,7 @@ internal sealed class RecordStream(
     {
         var knowsCuts = _state == StreamState.Idle && _life is not null && !_needsCuts;
         Debt.Follow(now, committed, complete: knowsCuts ? Passed : null, _hasGaps);
-        var isDue = _askAt.HasPassed(time);
+        var isDue = _askAt.HasPassed(time) && !(knowsCuts && log.IsQuiet);
         if (_state is StreamState.Sending or StreamState.Retrying || !(isDue || (_state == StreamState.Idle && Passed < committed)))
         {
             return;

@@ -47,19 +47,20 @@ internal static class Replay
                 backlog.Add(RecordPart.Read(ref from), index);
                 break;
             case EntryItem.Checkpoint:
-                var numbers = SlotNumbers.Read(ref from);
-                foreach (var slot in backlog.Numbers.Below(numbers).Slots())
-                {
-                    backlog.Numbers[slot] = numbers[slot];
-                }
-
+                backlog.Numbers.Raise(SlotNumbers.Read(ref from));
                 receipts.Restart(horizon: from.Long());
                 break;
             case EntryItem.CallReceipt:
-                receipts.Calls.Replay(ref from);
+                receipts.Calls.Replay(CallReceipt.Read(ref from));
                 break;
             case EntryItem.CallHorizon:
-                receipts.Calls.Restart(horizon: (long)from.U64());
+                receipts.Calls.RaiseHorizon((long)from.U64());
+                break;
+            case EntryItem.Handover:
+                backlog.Add(Handover.Read(ref from), new LogId(from.Number()));
+                break;
+            case EntryItem.Loans:
+                backlog.Loans.Replay(ref from);
                 break;
             default:
                 from.Require(false);

@@ -11,6 +11,7 @@ namespace Toystore.Node.Running;
 /// </remarks>
 internal sealed class Runner(
     ReplicatedLog log,
+    Admission admission,
     Workspace workspace,
     CommandRunner commands,
     RecordRunner records,
@@ -28,6 +29,9 @@ internal sealed class Runner(
 
     private readonly List<Batch> _running = []; // in the order of their arrival
     private readonly HashSet<ClientState> _parkedClients = [];
+
+    /// <summary>True if no batch has operations left to run.</summary>
+    public bool IsIdle => _running.Count == 0;
 
     /// <summary>Adds a batch that has operations left to run.</summary>
     public void Add(Batch batch) => _running.Add(batch);
@@ -55,7 +59,7 @@ internal sealed class Runner(
             {
                 batch.SkipRest(Reply.SendAgain.Instance);
             }
-            else if (!(batch.IsWrite && behind.IsBehind))
+            else if (!(batch.IsWrite && behind.HoldsWrites))
             {
                 var bytesBefore = entries.Bytes;
                 Run(batch, endAt);
@@ -66,7 +70,7 @@ internal sealed class Runner(
 
             if (!batch.IsFinished)
             {
-                var isHeldBack = batch.IsWrite && behind.IsBehind;
+                var isHeldBack = batch.IsWrite && behind.HoldsWrites;
                 due = WriteBehind.Earlier(due, isHeldBack ? batch.BeginBy : WriteBehind.Earlier(batch.ParkedUntil, batch.BeginBy));
 
                 // The alarm goes on with the rest. Waking the loop would begin the next turn before its thread has served any socket.
@@ -187,6 +191,10 @@ internal sealed class Runner(
         {
             var advice = log.Disks.OwnProblem ?? "See `toystore status`.";
             reply = Errors.Of(ErrorCause.ReadOnly, $"Too few voting nodes have a disk that takes writes; nothing was done. {advice}");
+            hasChanged = false;
+        }
+        else if (!admission.TryAdmit(operation, batch.AttemptsOf(index), out reply))
+        {
             hasChanged = false;
         }
         else if (RecordCommands.Has(operation))

@@ -16,6 +16,7 @@ namespace Toystore.Node.Running;
 internal sealed class Tenure(
     LogLeader self,
     ReplicatedLog log,
+    Loans loans,
     Receipts receipts,
     Runner runner,
     Workspace workspace,
@@ -25,6 +26,7 @@ internal sealed class Tenure(
     WriteBehind behind,
     Announcer announcer,
     Cutter cutter,
+    Lender? lender,
     VoterChanges voters,
     ClusterClock clock
 ) : ITenure
@@ -33,6 +35,11 @@ internal sealed class Tenure(
 
     private Deadline _nextSweep;
     private bool _isOver;
+
+    public bool IsIdle => runner.IsIdle && entries.IsIdle && cutter.IsIdle && keys.Count == 0;
+
+    /// <inheritdoc cref="Loans.HeldCount"/>
+    public int HeldSlots => loans.HeldCount;
 
     /// <summary>The number of keys in memory.</summary>
     public int HotKeys => keys.Count;
@@ -66,6 +73,7 @@ internal sealed class Tenure(
         workspace.Begin(clock.GetUtcNow());
         var due = clock.State == ClockState.Checking ? null : runner.Work();
         loader.EndTurn();
+        due = WriteBehind.Earlier(due, lender?.Work());
         announcer.SealWatched();
         due = WriteBehind.Earlier(due, behind.Seal());
         cutter.Work();

@@ -13,15 +13,25 @@ internal sealed class Workspace
     private static readonly TimeSpan ExpiryNoticeTime = TimeSpan.FromSeconds(5); // until watchers have heard of an expiry
 
     private readonly HotKeys _hot;
+    private readonly Admission _admission;
     private readonly KeyLoader _loader;
     private readonly EffectPlanner _planner;
     private readonly Announcer _announcer;
     private UnixTime _now;
 
-    public Workspace(Keyspace keys, HotKeys hot, KeyLoader loader, EffectPlanner planner, Announcer announcer, Action<Key> noteUse)
+    public Workspace(
+        Keyspace keys,
+        HotKeys hot,
+        Admission admission,
+        KeyLoader loader,
+        EffectPlanner planner,
+        Announcer announcer,
+        Action<Key> noteUse
+    )
     {
         Keys = keys;
         _hot = hot;
+        _admission = admission;
         _loader = loader;
         _planner = planner;
         _announcer = announcer;
@@ -80,6 +90,11 @@ internal sealed class Workspace
     /// <summary>Returns a key if memory has it, without opening it. Otherwise begins to load it.</summary>
     public HotKey? TryLoad(Key key, out Reply? failure)
     {
+        if (!_admission.TryUse(key, out failure))
+        {
+            return null;
+        }
+
         var hot = _hot.Use(key);
         var isLoaded = _loader.TryLoad(hot, _now);
         failure = hot.Failure;

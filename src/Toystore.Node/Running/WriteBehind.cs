@@ -79,6 +79,9 @@ internal sealed class WriteBehind
     /// </summary>
     public bool IsBehind { get; private set; }
 
+    /// <summary>True if writes have to wait, for the owners or for a backup's cut.</summary>
+    public bool HoldsWrites => IsBehind || (_pause is { HoldsWrites: true } && IsPaused);
+
     /// <summary>The owners for which writes wait; none unless <see cref="IsBehind"/>. Safe to read from any thread.</summary>
     public List<NodeId> LaggingOwners =>
         IsBehind ? [.. _streams.Values.Where(stream => IsLagging(_cluster.Now, stream)).Select(static stream => stream.Owner)] : [];
@@ -89,8 +92,8 @@ internal sealed class WriteBehind
     /// <summary>True if <see cref="RefusalIn"/> may refuse anything.</summary>
     public bool MayRefuse { get; private set; }
 
-    // Writes do not wait for a pause, so it ends when too many records do.
-    private bool IsPaused => _pause?.Until.HasPassed(_time) == false && _backlog.End - _pause.End <= RemainingMax;
+    /// <summary>True during a <see cref="Pause"/>. Writes need not wait for one, so it ends when too many records do.</summary>
+    public bool IsPaused => _pause?.Until.HasPassed(_time) == false && _backlog.End - _pause.End <= RemainingMax;
 
     /// <summary>Returns the error for a write in a slot that too few owners can store; null if it may go ahead.</summary>
     public Reply? RefusalIn(Slot slot, bool needsRoom)
@@ -129,13 +132,16 @@ internal sealed class WriteBehind
     /// Seals all slots, and holds all later records back for a moment, so that the owners' copies show one point of the log. Returns the
     /// same pause if it is asked again. Returns null while another one lasts, and once this one has ended.
     /// </summary>
-    public StreamPause? Pause(long id)
+    public StreamPause? Pause(long id, bool holdsWrites)
     {
         if (_pause?.Id != id && !IsPaused)
         {
             SealAll();
             var until = Deadline.After(TimeoutsOfPause * _limits.Timeout, _time);
-            _pause = new StreamPause(id, _backlog.End, SlotNumbers.Of(slot => _backlog.Numbers[slot]), WhenStoredAsync(), until);
+            _pause = new StreamPause(id, _backlog.End, SlotNumbers.Of(slot => _backlog.Numbers[slot]), WhenStoredAsync(), until)
+            {
+                HoldsWrites = holdsWrites,
+            };
         }
 
         return IsPaused && _pause!.Id == id ? _pause : null;
@@ -144,17 +150,26 @@ internal sealed class WriteBehind
     /// <summary>True if a pause holds back a slot's records with a number.</summary>
     public bool HoldsBack(Slot slot, long number) => IsPaused && number > _pause!.Numbers[slot];
 
-    /// <summary>Ends a pause. Returns false if it had ended before, or was that of another leader.</summary>
+    /// <summary>Ends a pause. Returns false if it had ended by itself, or was that of another leader.</summary>
     public bool TryResume(long id)
     {
-        if (!IsPaused || _pause!.Id != id)
+        if (IsPaused && _pause!.Id == id)
         {
-            return false;
+            _pause = _pause with { Until = Deadline.After(TimeSpan.Zero, _time), WasResumed = true };
+            _log.Wake();
         }
 
-        _pause = _pause with { Until = Deadline.After(TimeSpan.Zero, _time) };
-        _log.Wake();
-        return true;
+        return _pause is { WasResumed: true } && _pause.Id == id;
+    }
+
+    /// <summary>Notes that the log has taken a slot from another. After a leap of its numbers, the owners have to hear the cuts.</summary>
+    public void NoteTaken(Slot slot, bool hasLeapt)
+    {
+        var now = _cluster.Now;
+        if (hasLeapt || !(_backlog.Loans.Log.IsMain || now.HomeOf(slot) == _backlog.Loans.Log))
+        {
+            _followed = null;
+        }
     }
 
     /// <summary>Seals the slots that are due. Returns the time at which the next one is.</summary>
@@ -229,7 +244,7 @@ internal sealed class WriteBehind
         }
 
         _followed = now;
-        _streams = now.Topology.Members.ToArray().Select(static member => member.Id).ToDictionary(static member => member, StreamTo);
+        _streams = ReceiversUnder(now).ToDictionary(static member => member, StreamTo);
         foreach (var stream in _streams.Values)
         {
             stream.Restart();
@@ -237,6 +252,21 @@ internal sealed class WriteBehind
 
         RecordStream StreamTo(NodeId member) =>
             _streams.GetValueOrDefault(member) ?? new RecordStream(member, _log, _backlog, Delivered, _calls, _limits, _time);
+    }
+
+    // A set log has streams only to the owners of the slots that it has, is to get, or has records of.
+    private IEnumerable<NodeId> ReceiversUnder(ClusterSnapshot now)
+    {
+        var loans = _backlog.Loans;
+        var members = now.Topology.Members.ToArray().Select(static member => member.Id);
+        if (loans.Log.IsMain)
+        {
+            return members;
+        }
+
+        var slots = new SlotSet(SlotSet.All().Slots().Where(slot => loans.Holds(slot) || now.HomeOf(slot) == loans.Log));
+        slots.UnionWith(new SlotSet(_backlog.Sealed.Select(static each => each.Part.Slot)));
+        return members.Where(member => member == now.Self || slots.OwnedToo(now.Whole.Ring, member) is not null);
     }
 
     // Slots that were sealed early are still in the queues.
@@ -328,7 +358,14 @@ internal sealed class WriteBehind
 /// <param name="Numbers">The last number of each slot before that place.</param>
 /// <param name="Stored">The task that completes when W owners have the records up to there.</param>
 /// <param name="Until">The time at which the streams go on.</param>
-internal sealed record StreamPause(long Id, long End, SlotNumbers Numbers, Task Stored, Deadline Until);
+internal sealed record StreamPause(long Id, long End, SlotNumbers Numbers, Task Stored, Deadline Until)
+{
+    /// <summary>True if no write runs meanwhile.</summary>
+    public bool HoldsWrites { get; init; }
+
+    /// <summary>True once its caller has ended it in time.</summary>
+    public bool WasResumed { get; init; }
+}
 
 /// <summary>
 /// The times for which a slot stays dirty. The longer it does, the more of its writes replace each other before any is stored.
@@ -342,6 +379,9 @@ internal sealed record BehindIntervals(TimeSpan OfKeys, TimeSpan OfElements, Tim
 
     /// <summary>The intervals of the product.</summary>
     public static BehindIntervals Default { get; } = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(2));
+
+    /// <summary>The time for which a slot stays at the main log after an operation has needed it there.</summary>
+    public TimeSpan Stay { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Returns the intervals under a topology. A region that is cut off goes on from its copies, so they must not lag for long.

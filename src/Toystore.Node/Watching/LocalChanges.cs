@@ -69,7 +69,7 @@ internal sealed class LocalChanges(CurrentCluster current, IStore store, Replica
     public bool MayBeExtended(Key key, Container copy) =>
         copy.LastWrite?.ExpiresAt <= Now
         && current.Now.IsLogged(key)
-        && !replica.Outside!.IsWrittenHere(copy)
+        && !replica.Outside!.IsWrittenHere(Slot.Of(key), copy)
         && EventOf(key, copy, Now) is WatchEvent.Expired;
 
     /// <summary>Returns the moment at which a key expires, if that is after <paramref name="moment"/>; otherwise null.</summary>

@@ -34,7 +34,7 @@ internal sealed class ClusterCommands(string self, ServerRole role, KeyspaceComm
                     ("INFO", "Return whether the cluster can serve requests."),
                     ("KEYSLOT <key>", "Return the slot of a key."),
                     ("MYID", "Return the id of this node."),
-                    ("NODES", "Return the members as text: each as master of an equal share of the slots, or as one shard."),
+                    ("NODES", "Return the members as text: each as master of some slots, or as one shard."),
                     ("SHARDS", "Return the nodes that clients should use, as maps."),
                     ("SLOTS", "Return the nodes that clients should use: one master for all slots, and its replicas."),
                 ],
@@ -53,11 +53,11 @@ internal sealed class ClusterCommands(string self, ServerRole role, KeyspaceComm
         switch (verb)
         {
             case "SLOTS" when words == 2:
-                return await ShowAsync(session, Slots);
+                return await ShowAsync(session, static nodes => new(Slots(nodes)));
             case "SHARDS" when words == 2:
-                return await ShowAsync(session, nodes => Shards(nodes, session.IsEncrypted));
+                return await ShowAsync(session, nodes => new(Shards(nodes, session.IsEncrypted)));
             case "NODES" when words == 2:
-                return role.IsCluster ? await ShowAsync(session, nodes => Nodes(nodes, session)) : OnlyInClusterMode; // any answer means a cluster
+                return role.IsCluster ? await ShowAsync(session, nodes => NodesAsync(nodes, session)) : OnlyInClusterMode; // any answer means a cluster
             case "INFO" when words == 2:
                 return await InfoAsync();
             case "MYID" when words == 2:
@@ -94,16 +94,16 @@ internal sealed class ClusterCommands(string self, ServerRole role, KeyspaceComm
         return null;
     }
 
-    private async ValueTask<Reply> ShowAsync(RespSession session, Func<IReadOnlyList<RedisNode>, Reply> show)
+    private async ValueTask<Reply> ShowAsync(RespSession session, Func<IReadOnlyList<RedisNode>, ValueTask<Reply>> show)
     {
-        var nodes = await role.Nodes.ForAsync(session);
+        var nodes = await role.Nodes.ForAsync(session, prefersLeader: role.IsCluster);
         if (nodes.Count == 0)
         {
             return gone() ?? Nobody;
         }
 
         // A node that is cut off would name only itself, and the client would forget the nodes that work.
-        return role.WriteProblem is { } problem ? new Reply.Error($"CLUSTERDOWN {problem}") : show(nodes);
+        return role.WriteProblem is { } problem ? new Reply.Error($"CLUSTERDOWN {problem}") : await show(nodes);
     }
 
     private static Reply.Array Slots(IReadOnlyList<RedisNode> nodes) =>
@@ -140,17 +140,26 @@ internal sealed class ClusterCommands(string self, ServerRole role, KeyspaceComm
             ("health", Reply.Of("online"))
         );
 
-    // Tools need several masters. Lettuce reads only this command, and would add up the keys of all masters.
-    private Reply.Verbatim Nodes(IReadOnlyList<RedisNode> nodes, RespSession session)
+    // Lettuce reads only this command, and would add up the keys of all masters. StackExchange.Redis routes by it. Tools need several
+    // masters, even if one node leads all slots.
+    private async ValueTask<Reply> NodesAsync(IReadOnlyList<RedisNode> nodes, RespSession session)
     {
-        var isOneShard = role.Nodes.MasterIsHub || session.Library.StartsWith("Lettuce", StringComparison.OrdinalIgnoreCase);
+        var ranges = await role.Nodes.RangesByLeaderAsync(nodes);
+        var isOneShard =
+            role.Nodes.MasterIsHub
+            || session.Library.StartsWith("Lettuce", StringComparison.OrdinalIgnoreCase)
+            || (ranges is null && session.Library.Contains("SE.Redis", StringComparison.Ordinal));
         var lines = isOneShard
-            ? nodes.Skip(1).Select(Replica).Prepend(Master(nodes[0], 0, shares: 1))
-            : nodes.OrderBy(static node => node.Id, StringComparer.Ordinal).Select((node, index) => Master(node, index, nodes.Count));
-        return new(string.Concat(lines));
+            ? nodes.Skip(1).Select(Replica).Prepend(Master(nodes[0], [(0, Slot.Count - 1)]))
+            : nodes
+                .OrderBy(static node => node.Id, StringComparer.Ordinal)
+                .Select((node, index) => Master(node, ranges?[node] ?? [(ShareStart(index), ShareStart(index + 1) - 1)]));
+        return new Reply.Verbatim(string.Concat(lines));
 
-        string Master(RedisNode node, int share, int shares) =>
-            Line(node, $"master - 0 0 1 connected {share * Slot.Count / shares}-{((share + 1) * Slot.Count / shares) - 1}");
+        int ShareStart(int share) => share * Slot.Count / nodes.Count;
+
+        string Master(RedisNode node, IEnumerable<(int First, int Last)> slots) =>
+            Line(node, $"master - 0 0 1 connected{string.Concat(slots.Select(static range => Invariant($" {range.First}-{range.Last}")))}");
 
         string Replica(RedisNode node) => Line(node, $"slave {RedisNodes.HexOf(nodes[0].Id)} 0 0 1 connected");
 

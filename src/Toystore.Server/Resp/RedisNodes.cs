@@ -26,8 +26,9 @@ internal sealed class RedisNodes(IClusterView cluster, RespDoorOptions options, 
     /// <summary>
     /// Returns the members that take Redis clients and can be reached, the master first. Suspect members come last: a client that asks
     /// again because its master died must not be sent back there. Those that are <paramref name="avoided"/> come just before them.
+    /// <paramref name="prefersLeader"/>: true to put the leader first, if all slots have the same.
     /// </summary>
-    public async ValueTask<List<RedisNode>> ForAsync(RespSession session, IReadOnlySet<string>? avoided = null)
+    public async ValueTask<List<RedisNode>> ForAsync(RespSession session, IReadOnlySet<string>? avoided = null, bool prefersLeader = false)
     {
         var nodes = new List<RedisNode>();
         foreach (var member in (await cluster.RingAsync()).Members)
@@ -38,7 +39,7 @@ internal sealed class RedisNodes(IClusterView cluster, RespDoorOptions options, 
             }
         }
 
-        var leader = MasterIsHub && node is not null ? await node.FindLeaderAsync() : null;
+        var leader = node is not null && (MasterIsHub || (prefersLeader && !node.HasSetLogs)) ? await node.FindLeaderAsync() : null;
         return
         [
             .. nodes
@@ -48,6 +49,39 @@ internal sealed class RedisNodes(IClusterView cluster, RespDoorOptions options, 
                 .ThenBy(each => MasterIsHub ? nodes.IndexOf(each) : 0) // the order in which voters stand for election
                 .ThenBy(each => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes($"{ClientOf(session)} {each.Id}"))),
         ];
+    }
+
+    /// <summary>
+    /// Returns the ranges of slots that each of some members leads; null if all slots have one leader. A slot whose leader is not among
+    /// them goes to its next owner.
+    /// </summary>
+    public async ValueTask<ILookup<RedisNode, (int First, int Last)>?> RangesByLeaderAsync(IReadOnlyList<RedisNode> nodes)
+    {
+        if (node is not { HasSetLogs: true })
+        {
+            return null;
+        }
+
+        var usable = nodes.Where(static each => !each.IsSuspect).ToDictionary(static each => each.Id);
+        List<(RedisNode Master, int First, int Last)> runs = [];
+        foreach (var range in (await cluster.RingAsync()).Ranges)
+        {
+            var master = range
+                .Owners.Prepend(range.Leader ?? "")
+                .Select(usable.GetValueOrDefault)
+                .OfType<RedisNode>()
+                .FirstOrDefault(nodes[0]);
+            if (runs is [.., var last] && last.Master == master)
+            {
+                runs[^1] = last with { Last = range.Last };
+            }
+            else
+            {
+                runs.Add((master, range.First, range.Last));
+            }
+        }
+
+        return runs.ToLookup(static run => run.Master, static run => (run.First, run.Last));
     }
 
     /// <summary>Tells a member that a client is about to connect to it, and which master it was given.</summary>

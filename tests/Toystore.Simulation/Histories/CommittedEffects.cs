@@ -64,6 +64,12 @@ internal sealed class CommittedEffects
                 case EntryItem.CallHorizon:
                     _ = from.U64();
                     break;
+                case EntryItem.Handover:
+                    _ = (Handover.Read(ref from), from.Number());
+                    break;
+                case EntryItem.Loans:
+                    _ = (SlotNumbers.Read(ref from), SlotNumbers.Read(ref from));
+                    break;
                 default:
                     from.Require(false);
                     break;

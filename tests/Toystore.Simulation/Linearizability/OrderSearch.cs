@@ -33,7 +33,7 @@ internal sealed class OrderSearch
     private readonly Dictionary<(UInt128 Done, string Keys), List<UInt128>> _visited = [];
     private readonly PriorityQueue<Order, (int Unknown, int Missing)> _open = new();
 
-    private OrderSearch(Call[] calls)
+    private OrderSearch(Call[] calls, bool isBySlot)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(calls.Length, CallsMax);
         _calls = calls;
@@ -44,7 +44,7 @@ internal sealed class OrderSearch
             for (var later = 0; later < calls.Length; later++)
             {
                 // A connection's requests keep their order even if they were under way together.
-                if (call.Answered < calls[later].Sent || (earlier < later && call.Connection == calls[later].Connection))
+                if (call.Answered < calls[later].Sent || (earlier < later && AreInOrder(call, calls[later], isBySlot)))
                 {
                     _predecessors[later] |= Bit(earlier);
                 }
@@ -55,13 +55,19 @@ internal sealed class OrderSearch
     /// <summary>Checks a history, and explains the result.</summary>
     /// <param name="history">Up to 128 calls on keys that were absent before. Those of a connection are in the order of sending.</param>
     /// <param name="budget">The number of orders that may be extended.</param>
-    public static (Verdict Verdict, string Explanation) Check(IEnumerable<Call> history, int budget = 500_000)
+    /// <param name="isBySlot">True under <c>order slot</c>, where a connection's calls keep their order only if they share a hash tag.</param>
+    public static (Verdict Verdict, string Explanation) Check(IEnumerable<Call> history, int budget = 500_000, bool isBySlot = false)
     {
         var relevant = history.Where(static call =>
             call is { Outcome: CallOutcome.Done } or { Outcome: CallOutcome.Unknown, Request.Writes: true }
         );
-        return new OrderSearch([.. relevant]).Search(budget);
+        return new OrderSearch([.. relevant], isBySlot).Search(budget);
     }
+
+    private static bool AreInOrder(Call one, Call other, bool isBySlot) =>
+        one.Connection == other.Connection && (!isBySlot || TagsOf(one).Intersect(TagsOf(other)).Any());
+
+    private static IEnumerable<string> TagsOf(Call call) => call.Request.Keys.Select(RequestGenerator.TagOf);
 
     private static UInt128 Bit(int call) => UInt128.One << call;
 

@@ -118,7 +118,8 @@ internal sealed class RequestGenerator
         return new Request(form, templates.ConvertAll(template => Fill(template, Pick(_keys))));
     }
 
-    private static string TagOf(string key) => key.Split('{', '}') is [_, var tag, _] ? tag : key;
+    /// <summary>Returns the part of a key that chooses its slot.</summary>
+    public static string TagOf(string key) => key.Split('{', '}') is [_, var tag, _] ? tag : key;
 
     private RedisCommand Fill(string template, string key)
     {

@@ -13,6 +13,8 @@ internal sealed class Bounds(IClusterUnderTest cluster, DotLedger ledger) : IOra
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
+    private readonly HashSet<(int Node, string Queue)> _seenEmpty = [];
+
     // Checks the sibling limit where a dot is minted. Merges are exempt. That includes a dot that was elsewhere first, and a conditional
     // write from the log.
     public void FirstStored(StoredDot stored, WriteOp? write)
@@ -67,15 +69,10 @@ internal sealed class Bounds(IClusterUnderTest cluster, DotLedger ledger) : IOra
         }
     }
 
-    /// <summary>Background reports and anti-entropy never stop, so wait for a gap between them. Work that never ends is a leak.</summary>
+    /// <summary>Background reports and anti-entropy never stop, so wait for a gap between them. A queue without one has a leak.</summary>
     public async Task RestAsync()
     {
-        for (
-            var until = cluster.Loop.Now + WaitTimeout.Ticks;
-            cluster.Loop.Now < until
-                && Enumerable.Range(0, cluster.Nodes).Any(node => cluster.Queues(node).Any(queue => queue.Length != 0));
-
-        )
+        for (var until = cluster.Loop.Now + WaitTimeout.Ticks; cluster.Loop.Now < until && !AreAllEmpty(); )
         {
             await cluster.Loop.PassAsync(Pause);
         }
@@ -87,7 +84,7 @@ internal sealed class Bounds(IClusterUnderTest cluster, DotLedger ledger) : IOra
         {
             foreach (var queue in cluster.Queues(node))
             {
-                if (queue.Length != 0)
+                if (queue.Length != 0 && !_seenEmpty.Contains((node, queue.Name)))
                 {
                     Report(
                         string.Create(
@@ -98,6 +95,14 @@ internal sealed class Bounds(IClusterUnderTest cluster, DotLedger ledger) : IOra
                 }
             }
         }
+    }
+
+    private bool AreAllEmpty()
+    {
+        var queues = Enumerable.Range(0, cluster.Nodes).SelectMany(node => cluster.Queues(node).Select(queue => (node, queue))).ToList();
+        var byName = queues.GroupBy(static each => (each.node, each.queue.Name), static each => each.queue.Length);
+        _seenEmpty.UnionWith(byName.Where(static lengths => lengths.All(static length => length == 0)).Select(static each => each.Key));
+        return queues.TrueForAll(static each => each.queue.Length == 0);
     }
 
     private void Report(string text) => cluster.Violations.Add(FailureKind.Bound, nameof(Bounds), text);

@@ -72,7 +72,7 @@ internal sealed class CleanCut(World world, FaultDriver faults, int side)
             }
 
             if (
-                OwnersAmong(nodes, AbsentOf(index)) < (CanCommit(nodes) ? 1 : world.Shape.R)
+                OwnersAmong(nodes, AbsentOf(index)) < (CanCommit(nodes, AbsentOf(index)) ? 1 : world.Shape.R)
                 && await RunAsync(node, Words.Of("scard", AbsentOf(index)), Reply.Zero) is null
             )
             {
@@ -90,9 +90,13 @@ internal sealed class CleanCut(World world, FaultDriver faults, int side)
         }
     }
 
-    private bool CanCommit(List<int> nodes) =>
-        world.EngineOf(nodes[0])?.Snapshot.Electorate is { } electorate
-        && nodes.Count(node => electorate.Voters.Members.Contains(world.Nodes[node].Id)) >= electorate.CommitQuorum;
+    // The key's slot is at the main log or at its home.
+    private bool CanCommit(List<int> nodes, Key key) =>
+        world.EngineOf(nodes[0])?.Snapshot is { } now
+        && new[] { now.Electorate, now.ElectorateOf(now.HomeOf(Slot.Of(key))) }.Any(electorate =>
+            electorate is not null
+            && nodes.Count(node => electorate.Voters.Members.Contains(world.Nodes[node].Id)) >= electorate.CommitQuorum
+        );
 
     private int OwnersAmong(List<int> nodes, Key key) =>
         world.Ring.Owners(Slot.Of(key)).ToArray().Count(owner => nodes.Exists(node => world.Nodes[node].Id == owner));

@@ -50,7 +50,7 @@ internal sealed class OrderClients(World world, OrderPlan plan)
                 await AuditAsync(episode, request, chance);
             }
 
-            var (verdict, explanation) = OrderSearch.Check(episode.Calls);
+            var (verdict, explanation) = OrderSearch.Check(episode.Calls, isBySlot: world.Shape.Loans != LoanPlan.None);
             if (verdict != Verdict.Linearizable)
             {
                 var kind = verdict == Verdict.OutOfBudget ? FailureKind.Unchecked : FailureKind.Linearizability;

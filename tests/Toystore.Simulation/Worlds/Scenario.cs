@@ -63,6 +63,8 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
             await world.Loop.PassAsync(Introductions);
         }
 
+        var loans = new LoanClient(world, world.For("loans"));
+        await loans.BeginAsync();
         if (world.Shape.Carts is { Cut: not 0 and var side })
         {
             await new CleanCut(world, _faults, side).RunAsync();
@@ -79,6 +81,7 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
             new Operator(world, world.For("operator")).RunAsync(() => _isOver),
             new Proposals(world, world.For("proposals")).RunAsync(() => _isOver),
             reshaping.RunAsync(() => _isOver),
+            loans.RunAsync(() => _isOver),
             _upgrade?.RunAsync(() => _isOver) ?? Task.CompletedTask
         );
         _faults.Schedule(faults);

@@ -320,6 +320,9 @@ internal sealed record Shape
     /// <summary>True if ready work runs in random order.</summary>
     public bool Shuffles { get; init; }
 
+    /// <summary>The course of the set logs.</summary>
+    public LoanPlan Loans { get; private init; }
+
     /// <summary>Copies that there really are.</summary>
     public int Copies => Math.Min(N, Members);
 
@@ -327,6 +330,11 @@ internal sealed record Shape
     public static Shape Draw(ulong seed)
     {
         var shape = DrawThemed(seed % Period).Fitted(Chance.For(seed % SimulationRun.VariantStep, "intervals"));
+
+        if (seed % SimulationRun.FirstWithKey is >= SimulationRun.FirstBySlot and < SimulationRun.FirstLocal)
+        {
+            return shape.BySlot(Chance.For(seed % SimulationRun.VariantStep, "loans"));
+        }
 
         // An old level has no local keys, and a plan of regions has its own.
         var isLocal = seed % SimulationRun.FirstWithKey >= SimulationRun.FirstLocal && shape is { Upgrade: null, Regions: null };
@@ -349,7 +357,7 @@ internal sealed record Shape
     public override string ToString() =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"{Members} nodes{(Zones > 1 ? $" in {Zones} zones" : "")}{(IsElastic ? $" and {Joiners} more ({string.Join(" ", Reshaping.Select(each => each.Kind))} every {ReshapePause.TotalSeconds:0.0} s)" : "")}, N={N} R={R} W={W}, a log that is {Intervals.OfKeys.TotalMilliseconds:0} ms ahead, {Settings.WithoutMajority} without a majority, {Work.Clients} clients on {Work.Keys}+{Work.LastWriteKeys}{(HasLocalKeys ? " local" : "")} keys{(Replaces ? " (replaced)" : "")} for {Duration.TotalSeconds:0.0} s, timeout {Work.WaitTimeout.TotalMilliseconds:0} ms, wire {WireDelay.TotalMilliseconds:0.00} ms, sync {SyncDelay.TotalMilliseconds:0.00} ms, {Durability.ToString().ToLowerInvariant()}, skew {SkewMax.TotalSeconds:0.0} s, drift {DriftMax:0.000}, {(Shuffles ? "any order" : "in order")}{(LosesDisk ? ", loses a disk" : "")}{(Upgrade is null ? "" : $", {Upgrade}")}{(HintBytesMax == 1 ? ", no hints" : "")}{(Healing.Margin < TimeSpan.FromSeconds(10) ? $", marks {Healing.Margin.TotalSeconds:0.00} s behind" : "")}{(Regions is null ? "" : $"; {Regions}")}{(Collections is null ? "" : $"; {Collections}")}{(Counters is null ? "" : $"; {Counters}")}{(Bank is null ? "" : $"; {Bank}")}{(Order is null ? "" : $"; {Order}")}{(Carts is null ? "" : $"; {Carts}")}{(AllowsStaleReads ? "; stale reads" : "")}{(Backups is null ? "" : $"; {Backups}")}; faults{(FaultReach == FaultReach.Anywhere ? "" : $" at n{Victim + 1}")}: {string.Join(" ", FaultKinds)}"
+            $"{Members} nodes{(Zones > 1 ? $" in {Zones} zones" : "")}{(IsElastic ? $" and {Joiners} more ({string.Join(" ", Reshaping.Select(each => each.Kind))} every {ReshapePause.TotalSeconds:0.0} s)" : "")}, N={N} R={R} W={W}, a log that is {Intervals.OfKeys.TotalMilliseconds:0} ms ahead, {(Loans == LoanPlan.None ? "" : $"set logs ({Loans}, stays of {Intervals.Stay.TotalMilliseconds:0} ms), ")}{Settings.WithoutMajority} without a majority, {Work.Clients} clients on {Work.Keys}+{Work.LastWriteKeys}{(HasLocalKeys ? " local" : "")} keys{(Replaces ? " (replaced)" : "")} for {Duration.TotalSeconds:0.0} s, timeout {Work.WaitTimeout.TotalMilliseconds:0} ms, wire {WireDelay.TotalMilliseconds:0.00} ms, sync {SyncDelay.TotalMilliseconds:0.00} ms, {Durability.ToString().ToLowerInvariant()}, skew {SkewMax.TotalSeconds:0.0} s, drift {DriftMax:0.000}, {(Shuffles ? "any order" : "in order")}{(LosesDisk ? ", loses a disk" : "")}{(Upgrade is null ? "" : $", {Upgrade}")}{(HintBytesMax == 1 ? ", no hints" : "")}{(Healing.Margin < TimeSpan.FromSeconds(10) ? $", marks {Healing.Margin.TotalSeconds:0.00} s behind" : "")}{(Regions is null ? "" : $"; {Regions}")}{(Collections is null ? "" : $"; {Collections}")}{(Counters is null ? "" : $"; {Counters}")}{(Bank is null ? "" : $"; {Bank}")}{(Order is null ? "" : $"; {Order}")}{(Carts is null ? "" : $"; {Carts}")}{(AllowsStaleReads ? "; stale reads" : "")}{(Backups is null ? "" : $"; {Backups}")}; faults{(FaultReach == FaultReach.Anywhere ? "" : $" at n{Victim + 1}")}: {string.Join(" ", FaultKinds)}"
         );
 
     private static Shape DrawThemed(ulong seed)
@@ -530,6 +538,20 @@ internal sealed record Shape
                     : Upgrade,
         };
     }
+
+    // Only a cluster with several owner sets has set logs. Short stays bring many loans into the time of the faults.
+    private Shape BySlot(Chance chance) =>
+        this with
+        {
+            Settings = Settings with { Order = CommandOrder.Slot },
+            Members =
+                Members <= N && this is { Regions: null, Upgrade: null, Carts: null, IsElastic: false, TroublesLeader: false }
+                    ? N + 1
+                    : Members,
+            Intervals = Intervals with { Stay = TimeSpan.FromMilliseconds(chance.Pick([10, 50, 50, 250, 1000])) },
+            Order = Order is null ? null : Order with { Mix = Order.Mix with { KeepsToSlots = true } },
+            Loans = chance.Pick([LoanPlan.Settled, LoanPlan.Settled, LoanPlan.Beginning, LoanPlan.Switching]),
+        };
 
     // A log is opened only by a majority of its voters and of each slot's owners, on intact disks.
     private bool CanSpareMember => Copies > Math.Max(2, Math.Max(R, W)) && !LosesDisk && Durability == WriteDurability.Fsync;

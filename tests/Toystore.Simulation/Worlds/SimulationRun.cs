@@ -10,6 +10,9 @@ internal static class SimulationRun
     /// <summary>Seeds that differ by a multiple of this are <em>variants</em>: only their shape and their faults are the same.</summary>
     public const ulong VariantStep = 1_000_000_000;
 
+    /// <summary>The first variant under <c>order slot</c>, with set logs. Those up to <see cref="FirstLocal"/> are.</summary>
+    public const ulong FirstBySlot = 250 * VariantStep;
+
     /// <summary>
     /// The first variant whose plain keys are local, so that Dynamo serves them alone. Beside the log, most of its mistakes stay hidden.
     /// </summary>

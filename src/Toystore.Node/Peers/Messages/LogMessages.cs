@@ -1,10 +1,27 @@
+using Toystore.Core.Logs;
+
 namespace Toystore.Node.Peers.Messages;
 
 /// <content>The requests of a cluster that has a log.</content>
 internal abstract partial record PeerRequest
 {
-    /// <summary>Brings a <see cref="Core.Logs.LogMessage"/> to a voter. Answered by <see cref="PeerReply.Here"/> at once.</summary>
-    public sealed record ToVoter(ReadOnlyMemory<byte> Message) : Opaque(Message)
+    /// <summary>A request for one of the logs.</summary>
+    internal abstract record ToLog(ReadOnlyMemory<byte> Message) : Opaque(Message)
+    {
+        /// <summary>The log.</summary>
+        public LogId Log { get; init; }
+
+        internal override long PayloadBound => base.PayloadBound + sizeof(ulong);
+
+        internal override void Write(FrameWriter to)
+        {
+            base.Write(to);
+            to.U64(Log.Value);
+        }
+    }
+
+    /// <summary>Brings a <see cref="LogMessage"/> to a voter. Answered by <see cref="PeerReply.Here"/> at once.</summary>
+    public sealed record ToVoter(ReadOnlyMemory<byte> Message) : ToLog(Message)
     {
         /// <summary>True if the caller may get that answer from its own link, once the request is queued. Not sent.</summary>
         public bool IsOneWay { get; init; }
@@ -13,7 +30,7 @@ internal abstract partial record PeerRequest
     }
 
     /// <summary>Asks the log's leader to run a batch, or a voter to pass it on. Answered by <see cref="PeerReply.OfLog"/>.</summary>
-    public sealed record RunBatch(ReadOnlyMemory<byte> Message) : Opaque(Message)
+    public sealed record RunBatch(ReadOnlyMemory<byte> Message) : ToLog(Message)
     {
         internal override FrameType Type => FrameType.RunBatch;
 

@@ -1,4 +1,5 @@
 using Toystore.Core.Bytes;
+using Toystore.Core.Logs;
 
 namespace Toystore.Node.Peers.Messages;
 
@@ -34,8 +35,8 @@ internal static class MessageTable
         new(FrameType.AskWatch, Opaque<PeerRequest>(bytes => new PeerRequest.Watch(bytes))) { KeepsBytes = true },
         new(FrameType.AskCaches, Opaque<PeerRequest>(bytes => new PeerRequest.Caches(bytes))) { KeepsBytes = true },
         new(FrameType.AskInsight, Opaque<PeerRequest>(bytes => new PeerRequest.Insight(bytes))) { KeepsBytes = true },
-        new(FrameType.ToVoter, Opaque<PeerRequest>(bytes => new PeerRequest.ToVoter(bytes))) { KeepsBytes = true },
-        new(FrameType.RunBatch, Opaque<PeerRequest>(bytes => new PeerRequest.RunBatch(bytes))) { KeepsBytes = true },
+        new(FrameType.ToVoter, (ref from) => new PeerRequest.ToVoter(from.Bytes()) { Log = new LogId(from.U64()) }) { KeepsBytes = true },
+        new(FrameType.RunBatch, (ref from) => new PeerRequest.RunBatch(from.Bytes()) { Log = new LogId(from.U64()) }) { KeepsBytes = true },
         new(FrameType.ToOwner, Opaque<PeerRequest>(bytes => new PeerRequest.ToOwner(bytes))) { KeepsBytes = true },
         new(FrameType.AskScripts, PeerRequest.Scripts.Parse),
         new(FrameType.SentinelClient, PeerRequest.SentinelClient.Parse),

@@ -76,6 +76,13 @@ internal sealed class GatheredGets(IWays ways, Deadline deadline)
         return keys;
     }
 
+    /// <summary>Reads one key's part of a reply.</summary>
+    public static (int Count, ReadOnlyMemory<byte> Bytes) ReadResult(ref ByteReader from)
+    {
+        var count = from.Number(limit: Empty + ValueBytesMax + 1);
+        return (count, from.Memory(count == Named ? sizeof(ulong) : Math.Max(0, count - Empty)));
+    }
+
     /// <summary>Adds a copy of a key.</summary>
     public void Add(Key key)
     {
@@ -136,8 +143,7 @@ internal sealed class GatheredGets(IWays ways, Deadline deadline)
         var results = new (int, ReadOnlyMemory<byte>)[Count];
         for (var place = 0; place < results.Length && !from.HasFailed; place++)
         {
-            var count = from.Number(limit: Empty + ValueBytesMax + 1);
-            results[place] = (count, from.Memory(count == Named ? sizeof(ulong) : Math.Max(0, count - Empty)));
+            results[place] = ReadResult(ref from);
         }
 
         return from.IsWhole ? results : null;

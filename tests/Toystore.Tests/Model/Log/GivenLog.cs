@@ -16,12 +16,12 @@ internal sealed class GivenLog<TEntry>
     private readonly int _patience;
     private int _terms;
 
-    public GivenLog(Network network, Action<Term<TEntry>> elected)
+    public GivenLog(Network network, Action<Term<TEntry>> elected, int[]? voters = null)
     {
         _network = network;
         _elected = elected;
         _patience = network.OneOf(25, 40, 100);
-        Voters = network.OneOf<int[]>([0, 1, 2, 3, 4], [0, 3, 4], [2, 3, 4]);
+        Voters = voters ?? network.OneOf<int[]>([0, 1, 2, 3, 4], [0, 3, 4], [2, 3, 4]);
         network.Crashed += node => _replicas[node].Led?.IsOver = true;
         network.After(0, ElectAnybody);
         network.Every(5, () => ElectIfSilent(network.OneOf(Voters)));

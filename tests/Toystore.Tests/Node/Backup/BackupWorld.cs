@@ -9,7 +9,7 @@ namespace Toystore.Tests.Node.Backup;
 /// <summary>A cluster in virtual time, with a place for its backups.</summary>
 internal sealed class BackupWorld
 {
-    private BackupWorld(TestCluster cluster)
+    public BackupWorld(TestCluster cluster)
     {
         Cluster = cluster;
         Place = new MemoryPlace(cluster.Time);

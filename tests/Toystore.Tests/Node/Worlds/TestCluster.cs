@@ -29,6 +29,9 @@ internal sealed record ClusterShape(int Members = 3, int N = 3, int R = 2, int W
     /// <summary>True for the few owner sets of a new cluster; false for mixed ones, among which a test finds any owners.</summary>
     public bool IsLaidOut { get; init; }
 
+    /// <summary>True if the main log's leader may change the topology, and so begin set logs.</summary>
+    public bool ChangesLogs { get; init; }
+
     /// <summary>True for a cluster with a log in the place of ballots.</summary>
     public bool HasLog { get; init; } = true;
 
@@ -132,7 +135,7 @@ internal sealed class TestCluster
                 founded = founded.LaidOut();
             }
 
-            return shape.Settings is { } settings ? founded.With(settings) : founded;
+            return founded.With(shape.Settings ?? new ClusterSettings(CommandOrder.All, WithoutMajority.Merge));
         });
         if (shape.HasLog)
         {
@@ -241,6 +244,13 @@ internal sealed class TestCluster
         }
 
         return Task.WhenAll(nodes.Select(node => StartAsync(node)));
+    }
+
+    /// <summary>Has all running nodes follow the next topology.</summary>
+    public void Change(Func<Topology, Topology> next)
+    {
+        _topology = VoterChoice.WithoutRemoved(next(_topology));
+        Nodes.FindAll(static node => !node.Store.IsOff).ForEach(node => node.Engine.Follow(_topology));
     }
 
     /// <summary>A clean stop.</summary>
@@ -359,7 +369,7 @@ internal sealed class TestCluster
                 }
             )
         );
-        if (it.Engine.Snapshot.IsInheriting)
+        if (it.Engine.Snapshot.IsInheriting || _shape.ChangesLogs)
         {
             it.Engine.DriveVoters(ChangeAsync);
         }
@@ -373,8 +383,7 @@ internal sealed class TestCluster
         await PassAsync(10);
         if (change(Edition.First(_topology, Nodes[0].Id, Time.GetUtcNow(), what)) is TopologyVerdict.Next(var next))
         {
-            _topology = next.Next();
-            Nodes.FindAll(static node => !node.Store.IsOff).ForEach(node => node.Engine.Follow(_topology));
+            Change(_ => next.Next());
         }
 
         return new TopologyOutcome(null, null);
