@@ -236,8 +236,9 @@ internal sealed class CallRouter : INodeEvents, IDisposable
     // Any other node would pass the call on to the leader.
     private bool GoesToLeader(in Call call, NodeLink leader, List<NodeLink>? tried) =>
         call.Shared
-            is { SuitsAnyOwner: true }
+            is SharedCall.OnKey
                 or SharedCall.Commands
+                or SharedCall.Read { Options.R: null }
                 or SharedCall.Write { Options: { DependsOnValue: true } or { Context: null, W: null } }
         && !call.MayBlock
         && !Nodes.IsLocal(call.Key)

@@ -1,4 +1,5 @@
 using System.Text;
+using Toystore.Core;
 using Toystore.Core.Placement;
 
 namespace Toystore.Client;

@@ -5,8 +5,8 @@ namespace Toystore.Core.Placement;
 
 /// <summary>Chooses the <see cref="SetLog"/>s of a cluster, and the <em>home</em> of each slot: the log that should run it.</summary>
 /// <remarks>
-/// Each member leads one log, with the slots that it owns first. A log for each owner set was rejected: a cluster that has grown has
-/// hundreds of sets, whose batches would be tiny, and a new one has too few to give each member a share of the work.
+/// Each owner set of a new cluster has one log. A cluster that has grown has hundreds of sets, whose batches would be tiny, so a member
+/// never leads more than one log: that of all the slots that it owns first.
 /// </remarks>
 internal static class SetLogChoice
 {
@@ -38,7 +38,7 @@ internal static class SetLogChoice
     public static ImmutableArray<SetLog> Next(Ring ring)
     {
         var topology = ring.Topology;
-        var sets = topology.Settings.Order == CommandOrder.Slot ? SetsByFirstOwner(ring) : [];
+        var sets = topology.Settings.Order == CommandOrder.Slot ? SetsByLeader(ring) : [];
         var logs = topology.Settings.SetLogs.Select(log => log.IsEnding || Suits(log, ring, sets) ? log : log with { IsEnding = true });
         var kept = logs.ToList();
         var leaders = sets.Keys.Except(kept.Where(static log => !log.IsEnding).Select(static log => log.Leader)).Order();
@@ -60,6 +60,13 @@ internal static class SetLogChoice
             && sets.TryGetValue(log.Leader, out var slots)
             && (!ring.Topology.IsSettled || slots.Exists(slot => VotersOf(ring, slot).Members.SequenceEqual(voters)));
     }
+
+    // Members that come first only in the same set share one log. It goes to the last of them, since the first founder leads the main log.
+    private static Dictionary<NodeId, List<Slot>> SetsByLeader(Ring ring) =>
+        SetsByFirstOwner(ring)
+            .OrderByDescending(static member => member.Key)
+            .DistinctBy(member => member.Value is [var only] ? HashOf(ring.Owners(only)) : HashOf([member.Key]))
+            .ToDictionary();
 
     // Returns one slot for each owner set, the largest sets first. With a single set there are none: more logs would only add loans.
     private static Dictionary<NodeId, List<Slot>> SetsByFirstOwner(Ring ring)

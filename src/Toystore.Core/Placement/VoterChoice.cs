@@ -50,8 +50,13 @@ internal static class VoterChoice
     public static Topology WithoutRemoved(Topology topology)
     {
         var settings = topology.Settings;
-        var setLogs = settings.SetLogs.Select(log => log with { Electorate = WithoutRemoved(log.Electorate, topology) }).ToList();
         var main = settings.Electorate is { } electorate ? WithoutRemoved(electorate, topology) : null;
+
+        // A main log that may have lost entries no longer knows which slots it has lent. So no set log may go on running any.
+        var hasBroken = main?.UnbrokenSince != settings.Electorate?.UnbrokenSince;
+        var setLogs = settings
+            .SetLogs.Select(log => log with { Electorate = WithoutRemoved(log.Electorate, topology), IsEnding = log.IsEnding || hasBroken })
+            .ToList();
         return main == settings.Electorate && setLogs.SequenceEqual(settings.SetLogs)
             ? topology
             : topology.With(settings with { Electorate = main, SetLogs = [.. setLogs] });

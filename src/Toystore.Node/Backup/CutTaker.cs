@@ -12,7 +12,7 @@ namespace Toystore.Node.Backup;
 
 /// <summary>
 /// Takes a <em>cut</em>: snapshots at all members that show one point of the log (docs/protocols/backup.md). Operations go on meanwhile;
-/// only their records wait at the leader, and new quorum writes at their nodes.
+/// only their records wait at the leader, and new quorum writes at their nodes. With set logs, all writes wait.
 /// </summary>
 internal sealed class CutTaker(
     CurrentCluster current,
@@ -51,7 +51,7 @@ internal sealed class CutTaker(
         catch (BackupException)
         {
             // With set logs, writes wait for the end of the pause.
-            if (cluster.HasSetLogs)
+            if (!cluster.Topology.Settings.SetLogs.IsEmpty)
             {
                 await log.RunAsync(RecordCommands.Resume(id));
             }

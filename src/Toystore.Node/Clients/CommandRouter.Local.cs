@@ -53,7 +53,7 @@ internal sealed partial class CommandRouter
         var command = Operation.CommandOf(operation.Commands[0]);
         if (operation.Keys.Length > 1 && !AreAllLocal(operation.Keys))
         {
-            return await KeyParts.RunAsync(operation, new Steps(operation, RouteAsync, counters), groupOf: key => IsLocal(key) ? 1 : 0);
+            return await KeyParts.RunAsync(operation, new Steps(operation, RouteAsync, counters), groupOf: key => IsLocal(key) ? 1u : 0u);
         }
 
         var client = new ClientState { R = operation.Client?.R, W = operation.Client?.W };

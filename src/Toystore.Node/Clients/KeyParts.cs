@@ -26,7 +26,7 @@ internal static class KeyParts
     /// <summary>
     /// Runs an operation that <see cref="CanSplit"/>. <paramref name="groupOf"/> gives each key its part; null to halve the operation.
     /// </summary>
-    public static async ValueTask<Reply> RunAsync(Operation operation, ICommandRunner runner, Func<Key, int>? groupOf = null)
+    public static async ValueTask<Reply> RunAsync(Operation operation, ICommandRunner runner, Func<Key, ulong>? groupOf = null)
     {
         var request = operation.Commands[0];
         var command = Operation.CommandOf(operation.Commands[0]);

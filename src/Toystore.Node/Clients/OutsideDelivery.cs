@@ -95,7 +95,8 @@ internal sealed class OutsideDelivery(
         List<OutsideVersions.Unlogged> skipped = [];
         for (var next = 0; next < listed.Count; )
         {
-            var stamp = calls.StampOf(Slot.Of(listed[next].Key));
+            var slot = Slot.Of(listed[next].Key);
+            var stamp = calls.StampOf(slot);
             var records = new List<(OutsideVersions.Unlogged Listed, Container Container)>();
             var end = next;
             for (var bytes = 0L; end < listed.Count && records.Count < RecordsAtOnce && bytes < BytesAtOnce; end++)
@@ -110,7 +111,9 @@ internal sealed class OutsideDelivery(
             var stored = records
                 .Where(static each => each.Container.LastWrite is not null)
                 .Select(static each => (each.Listed.Key, each.Container));
-            var reply = stored.Any() ? await calls.RunAsync(RecordCommands.Sync(stamp, stored)).AsTask().WaitAsync(Stopping) : Reply.Ok;
+            var reply = stored.Any()
+                ? await calls.RunAsync(RecordCommands.Sync(stamp, stored) with { RoutedBy = slot }).AsTask().WaitAsync(Stopping)
+                : Reply.Ok;
             if (reply is Reply.Error)
             {
                 return [.. skipped, .. listed[next..]];

@@ -114,7 +114,7 @@ internal sealed class Pipeline(
         var isSpread = now.HasSetLogs && operation is { OnlySlot: null, Try: null } && KeyParts.CanSplit(operation);
         return isSpread && operation.Keys.ToArray().DistinctBy(HomeOf).Count() > 1 ? PartsOf(operation, HomeOf) : null;
 
-        int HomeOf(Key key) => (int)now.HomeOf(Slot.Of(key)).Value;
+        ulong HomeOf(Key key) => now.HomeOf(Slot.Of(key)).Value;
     }
 
     private void Submit(WaitingOperation waiting)
@@ -486,7 +486,7 @@ internal sealed class Pipeline(
     }
 
     // Without groups the operation is halved, and a half that is still too large is halved again.
-    private Func<ValueTask<Reply>> PartsOf(Operation operation, Func<Key, int>? groupOf = null)
+    private Func<ValueTask<Reply>> PartsOf(Operation operation, Func<Key, ulong>? groupOf = null)
     {
         operation.Footprint?.Clear();
         return () => KeyParts.RunAsync(operation, new Steps(operation, RunAsync, counters), groupOf);

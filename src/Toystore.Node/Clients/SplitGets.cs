@@ -19,16 +19,19 @@ internal static class SplitGets
     /// <summary>Returns the reply for all keys. Those of a log that has not answered are unread.</summary>
     public static async ValueTask<ReadOnlyMemory<byte>> RunAsync(
         LogCalls calls,
+        LogClients logs,
         ClusterSnapshot now,
         ReadOnlyMemory<byte> request,
         Deadline deadline
     )
     {
         var parts = new Dictionary<LogId, Part>();
-        var partOfEach = Split(now, request, parts);
+        var partOfEach = Split(logs, now, request, parts);
         foreach (var part in parts.Values)
         {
-            part.Asking = calls.RunAsync(RecordCommands.Values(part.Keys.WrittenMemory) with { RoutedBy = part.First }, deadline).AsTask();
+            part.Asking = calls
+                .RunAsync(RecordCommands.Values(part.Keys.WrittenMemory) with { RoutedBy = part.RoutedBy }, deadline)
+                .AsTask();
         }
 
         foreach (var part in parts.Values)
@@ -41,7 +44,7 @@ internal static class SplitGets
         return joined.WrittenMemory;
     }
 
-    private static List<Part> Split(ClusterSnapshot now, ReadOnlyMemory<byte> request, Dictionary<LogId, Part> parts)
+    private static List<Part> Split(LogClients logs, ClusterSnapshot now, ReadOnlyMemory<byte> request, Dictionary<LogId, Part> parts)
     {
         List<Part> partOfEach = [];
         for (var from = new ByteReader(request); !from.IsAtEnd; )
@@ -49,7 +52,13 @@ internal static class SplitGets
             var key = from.Key();
             var slot = Slot.Of(key);
             ref var part = ref CollectionsMarshal.GetValueRefOrAddDefault(parts, now.HomeOf(slot), out _);
-            part ??= new Part(slot);
+            part ??= new Part();
+            if (!part.GoesHome)
+            {
+                part.RoutedBy = slot;
+                part.GoesHome = logs.For(slot) != logs.Main;
+            }
+
             new ByteWriter(part.Keys).Key(key);
             partOfEach.Add(part);
         }
@@ -57,9 +66,12 @@ internal static class SplitGets
         return partOfEach;
     }
 
-    private sealed class Part(Slot first)
+    private sealed class Part
     {
-        public Slot First => first;
+        // A slot that is thought to be at its home, if there is one. The keys of the others stay unread there.
+        public Slot RoutedBy { get; set; }
+
+        public bool GoesHome { get; set; }
 
         public ArrayBufferWriter<byte> Keys { get; } = new();
 

@@ -118,7 +118,7 @@ internal sealed class Ways(
 
     public async ValueTask<ReadOnlyMemory<byte>> GetAsync(ReadOnlyMemory<byte> keys, Deadline deadline) =>
         current.Now is { HasSetLogs: true } now
-            ? await SplitGets.RunAsync(log, now, keys, deadline)
+            ? await SplitGets.RunAsync(log, logs, now, keys, deadline)
             : (await log.RunAsync(RecordCommands.Values(keys), deadline) as Reply.Bulk)?.Bytes ?? default;
 
     public ValueTask<Container?> TryReadCopyAsync(Key key, ulong digest, Deadline deadline) => own.TryReadAsync(key, digest, deadline);

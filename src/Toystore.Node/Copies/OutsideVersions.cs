@@ -201,7 +201,7 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
     public bool IsWrittenHere(Slot slot, Container record) =>
         record.LastWrite is { Dot: var dot }
         && IsOutside(dot, record.Context.Floor)
-        && dot.Time.Physical.Milliseconds >= SightingOf(cluster.Now.HomeOf(slot)).LastAt;
+        && dot.Time.Physical.Milliseconds >= LostAt(cluster.Now.HomeOf(slot));
 
     /// <summary>Waits for an attempt to deliver all listed records. Returns the slots of which the log may still lack a version.</summary>
     public Task<SlotSet> AwaitDeliveryAsync()
@@ -285,6 +285,16 @@ internal sealed class OutsideVersions(IStore store, SlotFloors floors, DotMint m
 
             return slots;
         }
+    }
+
+    // A slot is at its home or at the main log. If only one of them is lost, the slot is there, or nothing would have been merged.
+    private long LostAt(LogId home)
+    {
+        var ofMain = SightingOf(LogId.Main).LastAt;
+        var ofHome = SightingOf(home).LastAt;
+        var later = Math.Max(ofMain, ofHome);
+        var isLaterInReach = mint.Now.Milliseconds - later < 2 * UnnoticedMax.TotalMilliseconds;
+        return isLaterInReach ? Math.Min(ofMain, ofHome) : later;
     }
 
     private Sighting SightingOf(LogId log) => _logs.GetOrAdd(log, static (_, at) => new Sighting { CommittedAt = at }, _startedAt);

@@ -17,6 +17,8 @@ namespace Toystore.Node;
 /// <summary>The parts of the cluster's logs at one node, wired together.</summary>
 internal sealed class LogParts
 {
+    private const int SetLogsOfShare = 4;
+
     private readonly NodeBasis _basis;
     private readonly CopyParts _copies;
     private readonly CoordinationParts _requests;
@@ -46,6 +48,7 @@ internal sealed class LogParts
         _waiters = new KeyWaiters(seams.Time);
         Main = new VoterParts(set: null, basis, copies, parts, _waiters, introductions, BeginTenure);
         SetLogs = new SetLogHost(
+            Main,
             set => new VoterParts(set, basis, copies, parts, _waiters, introductions, BeginTenure),
             basis.Cluster,
             seams.Store,
@@ -160,10 +163,12 @@ internal sealed class LogParts
         var behind = new WriteBehind(log, backlog, entries, _owners, cluster, _requests.Reach, seams.Intervals, limits, time);
         entries.BeginTerm(voter.Rank.Electorate.UnbrokenSince);
 
-        var collections = new CollectionCache(seams.CollectionCacheBytes, seams.Heap, _reloads, time);
+        // A node may lead several set logs. Each is sure of less memory, and borrows the rest from the heap.
+        var share = voter == Main ? seams.CollectionCacheBytes : seams.CollectionCacheBytes / SetLogsOfShare;
+        var collections = new CollectionCache(share, seams.Heap, _reloads, time);
         collections.Start();
         var names = new KnownNames();
-        var keys = new HotKeys(backlog, entries, behind, names, collections, cluster, seams.CollectionCacheBytes, time);
+        var keys = new HotKeys(backlog, entries, behind, names, collections, cluster, share, time);
         var stamp = new Stamp(random);
         var loader = new KeyLoader(
             log,
@@ -273,7 +278,9 @@ internal sealed class LogParts
     }
 
     private Task<Reply> AskSetLogAsync(LogId id, Operation operation) =>
-        SetLogs.Find(id)?.Client.RunAsync(operation, Deadline.After(2 * _basis.Limits.Timeout, _basis.Clock), _basis.Clock)
+        SetLogs
+            .Find(id)
+            ?.Client.RunAsync(operation, Deadline.After(2 * _basis.Limits.TimeoutOf(operation.Bytes), _basis.Clock), _basis.Clock)
         ?? Task.FromResult(LogClient.NoLeader);
 
     private async Task<bool> IsRunningAsync(NodeId member)

@@ -46,6 +46,7 @@ internal sealed class OperatorParts
         _log = new LogView(
             operations.Log.Main.Log,
             operations.Log.Main.Client.Finder,
+            () => operations.Log.All.Select(static log => log.Client.Finder),
             () => operations.Log.Tenures,
             copies.Outside,
             cluster

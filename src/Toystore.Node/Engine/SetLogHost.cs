@@ -11,6 +11,7 @@ namespace Toystore.Node;
 
 /// <summary>Follows the topology's set logs: starts those in which this node votes, and stops and deletes those that have ended.</summary>
 internal sealed class SetLogHost(
+    VoterParts main,
     Func<SetLog, VoterParts> create,
     CurrentCluster cluster,
     IStore store,
@@ -78,6 +79,7 @@ internal sealed class SetLogHost(
             await RemoveEndedAsync(now);
             if (!now.Topology.Settings.SetLogs.IsEmpty)
             {
+                NoteIfInReach(main);
                 timer.Change(BetweenLooks, Timeout.InfiniteTimeSpan);
             }
 
@@ -98,10 +100,15 @@ internal sealed class SetLogHost(
             log.Log.Start();
         }
 
-        // Most nodes hear nothing of a log, so only their links tell them when they have lost it.
+        NoteIfInReach(log);
+    }
+
+    // Most nodes hear nothing of a log, so only their links tell them when they have lost it.
+    private void NoteIfInReach(VoterParts log)
+    {
         if (!log.Rank.LacksQuorum())
         {
-            outside.NoteLeader(set.Id);
+            outside.NoteLeader(log.Rank.Log);
         }
     }
 

@@ -13,13 +13,14 @@ namespace Toystore.Node.Operators;
 internal sealed class LogView(
     ReplicatedLog log,
     LeaderFinder finder,
+    Func<IEnumerable<LeaderFinder>> finders,
     Func<IEnumerable<Tenure>> tenures,
     OutsideVersions outside,
     CurrentCluster cluster
 )
 {
-    /// <inheritdoc cref="LeaderFinder.IsSilent"/>
-    public bool IsLeaderSilent => finder.IsSilent;
+    /// <summary>True if the leader of any log is silent (<see cref="LeaderFinder.IsSilent"/>).</summary>
+    public bool IsLeaderSilent => finders().Any(static each => each.IsSilent);
 
     /// <inheritdoc cref="NodeStatus.Leader"/>
     public string? OwnLeader => log.Tenure is not null && !log.IsLeading ? null : log.Leader?.Node.ToString();

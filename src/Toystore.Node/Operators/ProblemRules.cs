@@ -11,7 +11,7 @@ namespace Toystore.Node.Operators;
 internal static class ProblemRules
 {
     private const double FloorStalledSecondsMax = 3600;
-    private const double LeaderLoadMax = 0.5; // the same thread also serves sockets
+    private const double LeaderLoadMax = 0.4; // the same thread also serves sockets
     private const double LagSecondsMax = 60;
     private const double BackupGraceSeconds = 300;
     private static readonly TimeSpan CertificateNotice = TimeSpan.FromDays(30);
@@ -48,8 +48,7 @@ internal static class ProblemRules
         var missing = log.Voters.Except(able).ToList();
         var left = log.Voters.Count - missing.Count;
 
-        // A lost region has a remedy of its own, which is not to force the topology.
-        if (left < log.Needed && !missing.Except(UnreachableRegions(status).SelectMany(static region => region.Nodes)).Any())
+        if (left < log.Needed && AreInLostRegions(missing, status))
         {
             yield break;
         }
@@ -80,10 +79,9 @@ internal static class ProblemRules
             .Settings.SetLogs.Select(static log => log.Electorate.Voters)
             .Where(voters => voters.Members.Count(voter => !away.Contains($"{voter}")) < voters.Needed)
             .ToList();
-        if (stopped.Count > 0 && status.Log is { Leader: not null })
+        List<string> nodes = [.. stopped.SelectMany(static voters => voters.Members).Distinct().Order().Select(static voter => $"{voter}").Where(away.Contains)];
+        if (stopped.Count > 0 && status.Log is { Leader: not null } && !AreInLostRegions(nodes, status))
         {
-            var missing = stopped.SelectMany(static voters => voters.Members).Distinct().Order().Select(static voter => $"{voter}");
-            List<string> nodes = [.. missing.Where(away.Contains)];
             yield return new(
                 ClusterProblem.NoMajority,
                 nodes,
@@ -94,6 +92,10 @@ internal static class ProblemRules
             );
         }
     }
+
+    // A lost region has a remedy of its own, which is not to force the topology.
+    private static bool AreInLostRegions(List<string> nodes, ClusterStatus status) =>
+        !nodes.Except(UnreachableRegions(status).SelectMany(static region => region.Nodes)).Any();
 
     private static IEnumerable<ClusterProblem> BusyLeader(ClusterStatus status, Topology topology)
     {

@@ -24,18 +24,13 @@ internal sealed class Admission(Loans loans, Lender? lender, CurrentCluster clus
             return true;
         }
 
-        var needsMain = operation.Detour == Detour.NeedsMain || attempts?.Found.Count > 0;
-        if (!needsMain && operation.OnlySlot is { } only && loans.Holds(only))
+        if (lender is not null && attempts is not null)
         {
-            return true;
+            KeepForeign(lender, operation, attempts.Found);
         }
 
-        foreach (var key in attempts?.Found ?? [])
-        {
-            lender?.Keep(key);
-        }
-
-        return TryAdmit(operation.Keys, needsMain, out refusal);
+        var needsMain = operation.Detour == Detour.NeedsMain;
+        return (!needsMain && operation.OnlySlot is { } only && loans.Holds(only)) || TryAdmit(operation.Keys, needsMain, out refusal);
     }
 
     /// <summary>Does the same for the keys of an operation. <paramref name="needsMain"/>: true if no set log can run it.</summary>
@@ -66,8 +61,13 @@ internal sealed class Admission(Loans loans, Lender? lender, CurrentCluster clus
         }
         else if (!holdsAll)
         {
-            var settling = keys.ToArray().Select(Slot.Of).Distinct().Count(lender.IsSettling);
-            refusal = settling > 0 ? null : Reply.SendElsewhere.Instance;
+            var isUnderWay = false;
+            foreach (var slot in keys.ToArray().Select(Slot.Of).Distinct())
+            {
+                isUnderWay |= lender.OfferAgain(slot);
+            }
+
+            refusal = isUnderWay ? null : Reply.SendElsewhere.Instance;
         }
 
         return holdsAll;
@@ -85,5 +85,16 @@ internal sealed class Admission(Loans loans, Lender? lender, CurrentCluster clus
         lender?.Keep(key);
         refusal = lender is null ? Reply.SendToMain.Instance : lender.Recall(Slot.Of(key));
         return false;
+    }
+
+    // While an operation waits for one slot, the others that it has found must not go home.
+    private void KeepForeign(Lender keeper, Operation operation, HashSet<Key> found)
+    {
+        var now = cluster.Now;
+        var home = operation.Keys.IsEmpty ? LogId.Main : now.HomeOf(Slot.Of(operation.Keys[0]));
+        foreach (var key in found.Where(key => now.HomeOf(Slot.Of(key)) != home))
+        {
+            keeper.Keep(key);
+        }
     }
 }

@@ -25,6 +25,7 @@ internal sealed class AllSlotsRunner(
 )
 {
     private const long Unreachable = long.MaxValue / 2; // a number that no owner has
+    private const int GapsMax = 20; // so that a barrier is answered within its timeout
 
     // Each member's survey ends with a barrier. Unless they shared them, an idle cluster's work would grow with the square of its size.
     private static readonly TimeSpan BarrierGapOfLog = TimeSpan.FromMilliseconds(50);
@@ -90,7 +91,7 @@ internal sealed class AllSlotsRunner(
         if (attempts.BarriersBefore == _barrier.Count && !longRuns.IsBusy && MayBeginBarrier())
         {
             stamp.Change();
-            _nextBarrier = Deadline.After(backlog.Loans.Borrowers.Count * BarrierGapOfLog, time);
+            _nextBarrier = Deadline.After(Math.Min(backlog.Loans.Borrowers.Count, GapsMax) * BarrierGapOfLog, time);
             _barrier = (_barrier.Count + 1, JoinBarriersAsync(SlotNumbers.Of(backlog.NumberWithEffects)));
         }
 
@@ -146,7 +147,9 @@ internal sealed class AllSlotsRunner(
 
         var hasLasted = behind.TryResume(id);
         var paused = answers.Result.Where(static answer => answer.Reply is Reply.Bulk).Select(static answer => answer.Log);
-        attempts.OfSetLogs ??= AskAsync([.. paused], () => RecordCommands.Resume(id));
+
+        // The pause of an earlier leader has not lasted, but its set logs still hold their writes.
+        attempts.OfSetLogs ??= AskAsync(_pause.Id == id ? [.. paused] : backlog.Loans.Borrowers, () => RecordCommands.Resume(id));
         return !attempts.OfSetLogs.IsCompleted ? null
             : hasLasted && attempts.OfSetLogs.Result.All(static answer => answer.Reply is Reply.Simple) ? Reply.Ok
             : Reply.Null.Instance;

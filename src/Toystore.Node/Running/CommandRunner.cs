@@ -250,6 +250,7 @@ internal sealed class CommandRunner(
     {
         var later = batch.Operations.Index().Skip(first).Where(each => batch.IsOpen(each.Index) && !RecordCommands.Has(each.Item));
         var operations = later.Take(ScoutedMax).Select(static each => each.Item).ToList();
+        operations.RemoveAll(operation => operation.OnlySlot is { } slot && !workspace.Holds(slot)); // another log will run it
         if (operations.Count == 1)
         {
             return;

@@ -45,7 +45,7 @@ internal sealed class HotKeys(
     public CollectionCache Collections => collections;
 
     /// <summary>The slots of the keys that a long operation has on another thread. The log cannot give them up.</summary>
-    public HashSet<Slot> BorrowedSlots { get; } = [];
+    public HashSet<Slot> SlotsInUse { get; } = [];
 
     /// <summary>The timestamp of the present turn.</summary>
     public long Timestamp { get; set; }

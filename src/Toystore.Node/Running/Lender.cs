@@ -46,6 +46,7 @@ internal sealed class Lender(
 
     private readonly Dictionary<LogId, Borrower> _borrowers = [];
     private readonly Dictionary<Slot, Deadline> _keptUntil = [];
+    private readonly SlotSet _acknowledged = new(); // the slots whose present loan a trade has delivered
     private readonly long _beganAt = time.GetTimestamp();
     private SlotSet _astray = new(); // the slots that may not be at their homes
     private ClusterSnapshot? _reviewed;
@@ -79,7 +80,7 @@ internal sealed class Lender(
     /// <summary>
     /// Has a loan sent again, since an operation on its slot has come here. Returns true if that is under way already, and worth the wait.
     /// </summary>
-    public bool IsSettling(Slot slot)
+    public bool OfferAgain(Slot slot)
     {
         var borrower = BorrowerOf(loans.BorrowerOf(slot));
         return !borrower.Unsettled.Add(slot) && borrower.Failure is null && !entries.IsStuck;
@@ -110,14 +111,14 @@ internal sealed class Lender(
         Deadline? due = null;
         foreach (var borrower in _borrowers.Values)
         {
-            if (borrower.IsTrading || !borrower.HasBusiness || borrower.LoanIndex >= entries.CommittedBefore)
+            if (borrower.IsTrading || !borrower.HasBusiness)
             {
                 continue;
             }
 
             if (borrower.NextTradeAt.HasPassed(time))
             {
-                _ = TradeAsync(borrower);
+                BeginTrade(borrower);
             }
             else
             {
@@ -156,7 +157,7 @@ internal sealed class Lender(
             {
                 Recall(slot);
             }
-            else if (_keptUntil.GetValueOrDefault(slot).HasPassed(time) && !keys.BorrowedSlots.Contains(slot))
+            else if (_keptUntil.GetValueOrDefault(slot).HasPassed(time) && !keys.SlotsInUse.Contains(slot))
             {
                 free.Add(slot);
             }
@@ -184,18 +185,23 @@ internal sealed class Lender(
             transfers.Give(slots, borrower.Id);
             slots.ForEach(slot => _keptUntil.Remove(slot));
             borrower.Unsettled.UnionWith(slots);
-            borrower.LoanIndex = entries.Index;
+            slots.ForEach(_acknowledged.Remove);
         }
     }
 
-    private async Unawaited TradeAsync(Borrower borrower)
+    // The offer leaves once all that it says is committed: its loans, and the writes behind its receipts.
+    private void BeginTrade(Borrower borrower)
     {
-        var offer = transfers.Pack(borrower.Unsettled);
-        var offered = offer.Slots.Select(static handover => handover.Slot).ToList();
-        var recalled = offered.FindAll(borrower.Recalled.Contains);
+        var offer = transfers.Pack(borrower.Unsettled, hasReceipts: !borrower.Unsettled.All(_acknowledged.Contains));
+        var recalled = offer.Slots.Select(static handover => handover.Slot).Where(borrower.Recalled.Contains).ToList();
         borrower.IsTrading = true;
         borrower.NeedsProbe = false;
-        var reply = await askAsync(borrower.Id, RecordCommands.Trade(offer with { Recalled = recalled }));
+        entries.WhenCommitted(() => _ = TradeAsync(borrower, offer with { Recalled = recalled }));
+    }
+
+    private async Unawaited TradeAsync(Borrower borrower, Transfer offer)
+    {
+        var reply = await askAsync(borrower.Id, RecordCommands.Trade(offer));
         await log.Turn;
         borrower.IsTrading = false;
         if (reply is not Reply.Bulk(var bytes) || Transfer.Decode(bytes) is not { } answer)
@@ -209,10 +215,12 @@ internal sealed class Lender(
         borrower.Failure = null;
         borrower.IsKnownUpUntil = Deadline.After(AnswerCounts, time);
         TakeBack(borrower, answer);
+        var offered = offer.Slots.Select(static handover => handover.Slot).ToList();
+        _acknowledged.UnionWith(new SlotSet(offered));
         borrower.Unsettled.ExceptWith(offered.Except(borrower.Recalled));
 
-        // What a long operation uses, or what was too large, is asked for again.
-        if (recalled.Exists(borrower.Recalled.Contains) || (offered.Count == 0 && borrower.Unsettled.Count > 0))
+        // A slot that a long operation uses is asked for again.
+        if (offer.Recalled.Any(borrower.Recalled.Contains))
         {
             borrower.NextTradeAt = Deadline.After(AfterDelay, time);
         }
@@ -242,6 +250,7 @@ internal sealed class Lender(
         // The lent slots that the next trade offers: it may not have them, or has to give them back.
         public HashSet<Slot> Unsettled { get; } = [];
 
+        // Those of them that it has to give back.
         public HashSet<Slot> Recalled { get; } = [];
 
         public bool NeedsProbe { get; set; }
@@ -257,9 +266,7 @@ internal sealed class Lender(
 
         public Deadline IsKnownUpUntil { get; set; }
 
-        // The entries with the last loan and the last return in this term; 0 stands for all of earlier terms.
-        public long LoanIndex { get; set; }
-
+        // The entry with the last return in this term; 0 stands for all of earlier terms.
         public long ReturnIndex { get; set; }
 
         public long ReturnedAt { get; set; }

@@ -57,7 +57,7 @@ internal sealed class LongRuns(
                 keys.Open(hot.Open(workspace.Now));
                 hot.State = HotKeyState.Lent;
                 _borrowed.Add(hot);
-                hotKeys.BorrowedSlots.Add(hot.Slot);
+                hotKeys.SlotsInUse.Add(hot.Slot);
             }
         }
 
@@ -81,7 +81,7 @@ internal sealed class LongRuns(
         _run = null;
         _borrowed.ForEach(static hot => hot.State = HotKeyState.Idle);
         _borrowed.Clear();
-        hotKeys.BorrowedSlots.Clear();
+        hotKeys.SlotsInUse.Clear();
         var effects = _effects;
         _effects = null;
         if (effects is not null)

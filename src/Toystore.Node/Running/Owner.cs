@@ -106,7 +106,11 @@ internal sealed class Owner(
 
     private async Task<OwnerAnswer> StoreAsync(OwnerRequest.Store request)
     {
-        outside.NoteLeader(LogId.Main);
+        if (!cluster.Now.HasSetLogs)
+        {
+            outside.NoteLeader(LogId.Main);
+        }
+
         using var turn = _stores.Take();
         await turn.Begun;
         var losses = positions.Losses;

@@ -185,16 +185,15 @@ internal sealed class Runner(
         }
 
         var began = time.GetTimestamp();
-        Reply? reply;
         bool hasChanged;
-        if (entries.IsStuck && (operation.IsWrite || operation.Try is not null || RecordCommands.ChangesLog(operation)))
+        if (!admission.TryAdmit(operation, batch.AttemptsOf(index), out var reply))
+        {
+            hasChanged = false;
+        }
+        else if (entries.IsStuck && (operation.IsWrite || operation.Try is not null || RecordCommands.ChangesLog(operation)))
         {
             var advice = log.Disks.OwnProblem ?? "See `toystore status`.";
             reply = Errors.Of(ErrorCause.ReadOnly, $"Too few voting nodes have a disk that takes writes; nothing was done. {advice}");
-            hasChanged = false;
-        }
-        else if (!admission.TryAdmit(operation, batch.AttemptsOf(index), out reply))
-        {
             hasChanged = false;
         }
         else if (RecordCommands.Has(operation))

@@ -14,7 +14,7 @@ internal sealed class Transfers(
     Stamp stamp
 )
 {
-    private const int RecordBytesMax = 32 << 20; // of one transfer. A slot with more waits for the next cut
+    private const int RecordBytesMax = 32 << 20; // of one transfer, unless it has only one slot
 
     private Loans Loans => backlog.Loans;
 
@@ -35,7 +35,9 @@ internal sealed class Transfers(
     }
 
     /// <summary>Returns the transfer of slots that the log has given up, or of as many of them as fit.</summary>
-    public Transfer Pack(IReadOnlyCollection<Slot> slots)
+    /// <param name="slots">The slots.</param>
+    /// <param name="hasReceipts">False if the receiver is known to have taken them all before.</param>
+    public Transfer Pack(IReadOnlyCollection<Slot> slots, bool hasReceipts = true)
     {
         var wanted = new SlotSet(slots);
         var partsOf = backlog.Sealed.Select(static each => each.Part).Where(part => wanted.Contains(part.Slot)).ToLookup(part => part.Slot);
@@ -45,7 +47,7 @@ internal sealed class Transfers(
         foreach (var slot in slots)
         {
             var bytes = partsOf[slot].Sum(static part => (long)part.Bytes.Length);
-            if (bytes <= room)
+            if (bytes <= room || handovers.Count == 0)
             {
                 room -= bytes;
                 handovers.Add(new Handover(slot, Loans.CountOf(slot), backlog.Numbers[slot]));
@@ -53,7 +55,7 @@ internal sealed class Transfers(
             }
         }
 
-        return new Transfer(handovers, parts, receipts.Horizon, handovers.Count > 0 ? receipts.All : []);
+        return new Transfer(handovers, parts, receipts.Horizon, hasReceipts && handovers.Count > 0 ? receipts.All : []);
     }
 
     /// <summary>Takes the slots of a transfer, but for those that the log has taken before.</summary>
@@ -95,7 +97,7 @@ internal sealed class Transfers(
     public Transfer Trade(Transfer offer)
     {
         Take(offer);
-        Give([.. offer.Recalled.Where(slot => Loans.Holds(slot) && !keys.BorrowedSlots.Contains(slot))], LogId.Main);
+        Give([.. offer.Recalled.Where(slot => Loans.Holds(slot) && !keys.SlotsInUse.Contains(slot))], LogId.Main);
         return Pack([.. offer.Slots.Select(static handover => handover.Slot).Where(slot => !Loans.Holds(slot))]);
     }
 }

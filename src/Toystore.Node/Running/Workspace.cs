@@ -1,5 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 
 namespace Toystore.Node.Running;
@@ -77,6 +78,9 @@ internal sealed class Workspace
         Keys.Open(hot.Open(_now));
         return true;
     }
+
+    /// <inheritdoc cref="Loans.Holds"/>
+    public bool Holds(Slot slot) => _hot.Holds(slot);
 
     /// <summary>Keeps the collections of an operation that waits, since each load could otherwise evict another of them for ever.</summary>
     public void Await(IEnumerable<Key> keys)

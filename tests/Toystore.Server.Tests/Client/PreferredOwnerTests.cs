@@ -22,6 +22,7 @@ public sealed class PreferredOwnerTests : IAsyncLifetime
     private readonly ConcurrentDictionary<Uri, CallStream> _connections = new();
     private uint _lastNumber;
     private Uri[] _owners = [];
+    private Uri? _leader;
     private NodeSender _sender = null!;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -86,6 +87,28 @@ public sealed class PreferredOwnerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Calls_that_a_log_runs_go_to_its_leader()
+    {
+        foreach (var leader in _owners)
+        {
+            _leader = leader;
+            Assert.Equal(leader, await ReceiverOfAsync(Read, _owners));
+            Assert.Equal(leader, await ReceiverOfAsync(new SharedCall.OnKey(KeyCommand.Of("INCR", "k")), _owners));
+            Assert.Equal(leader, await ReceiverOfAsync(new SharedCall.Write("k", null, new()), _owners));
+        }
+    }
+
+    [Fact]
+    public async Task Calls_that_the_owners_serve_ignore_the_leader()
+    {
+        _leader = _owners[2];
+        Assert.Equal(_owners[0], await ReceiverOfAsync(new SharedCall.Write("k", null, new() { W = 1 }), _owners));
+
+        _sender.Nodes.UseLocal(["k"]);
+        Assert.Equal(_owners[0], await ReceiverOfAsync(new SharedCall.Write("k", null, new()), _owners));
+    }
+
+    [Fact]
     public async Task A_write_that_could_leave_a_sibling_goes_to_the_first_owner()
     {
         var write = new SharedCall.Write("k", null, new());
@@ -138,7 +161,7 @@ public sealed class PreferredOwnerTests : IAsyncLifetime
     private Task<Sent> SendAsync(SharedCall shared, Uri[] owners)
     {
         var ids = owners.ToDictionary(static owner => owner.Authority);
-        var ring = new RingStatus("1", Slot.Count, [new SlotRange(0, Slot.Count - 1, [.. ids.Keys])])
+        var ring = new RingStatus("1", Slot.Count, [new SlotRange(0, Slot.Count - 1, [.. ids.Keys]) { Leader = _leader?.Authority }])
         {
             Members = [.. ids.Keys.Select(static id => new RingMember(id, id, null, Up: true))],
         };

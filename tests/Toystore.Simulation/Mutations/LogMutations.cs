@@ -121,8 +121,8 @@ internal static class LogMutations
             "A new leader ignores the numbers in a checkpoint.",
             new Edit(
                 "src/Toystore.Node/Running/Replay.cs",
-                "backlog.Numbers[slot] = numbers[slot];",
-                "backlog.Numbers[slot] = IsPlanted ? backlog.Numbers[slot] : numbers[slot];"
+                "backlog.Numbers.Raise(SlotNumbers.Read(ref from));",
+                "var numbers = SlotNumbers.Read(ref from); backlog.Numbers.Raise(IsPlanted ? new SlotNumbers() : numbers);"
             )
         )
         {

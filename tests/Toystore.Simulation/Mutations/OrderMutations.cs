@@ -12,8 +12,8 @@ internal static class OrderMutations
             "MSET and DEL run in parts, however few keys they have.",
             new Edit(
                 "src/Toystore.Node/Clients/Pipeline.cs",
-                "KeyParts.MustSplit(operation) ?",
-                "KeyParts.MustSplit(operation) || (IsPlanted && operation.OnlySlot is null && KeyParts.CanSplit(operation)) ?"
+                "if (KeyParts.MustSplit(operation))",
+                "if (KeyParts.MustSplit(operation) || (IsPlanted && operation.OnlySlot is null && KeyParts.CanSplit(operation)))"
             )
         )
         {

@@ -49,6 +49,14 @@ internal sealed record NamedTheme(string Name, ulong First, ulong Rest, ulong Tw
         new("region-changes", 37_500_000, Rest: 3, Twice: 1, Basic: 1, "regions that change, or are lost"),
         new("stalls", 38_500_000, Rest: 4, Twice: 1, Basic: 1, "slow nodes, and one cut link"),
         new("logs", 39_500_000, Rest: 6, Twice: 1, Basic: 1, "logs that lose their ends"),
+        BySlot("sets", 500_001, rest: 3, "faults of all kinds"),
+        BySlot("sets-moves", 1_500_000, rest: 1, "nodes that come and go"),
+        BySlot("sets-collections", 15_500_000, rest: 1, "collections"),
+        BySlot("sets-backups", 19_500_001, rest: 1, "backups and restores"),
+        BySlot("sets-partitions", 23_500_000, rest: 1, "partitions"),
+        BySlot("sets-bank", 25_500_001, rest: 3, "transfers in and across owner sets"),
+        BySlot("sets-damaged-bank", 26_500_004, rest: 2, "the bank, with a damaged disk"),
+        BySlot("sets-order", 30_500_000, rest: 3, "histories of all kinds of command"),
         new(
             "local",
             SimulationRun.FirstLocal + 500_001,
@@ -82,4 +90,7 @@ internal sealed record NamedTheme(string Name, ulong First, ulong Rest, ulong Tw
 
         return new SeedRange(First + skipped, count ?? Count - skipped);
     }
+
+    private static NamedTheme BySlot(string name, ulong first, ulong rest, string summary) =>
+        new(name, SimulationRun.FirstBySlot + first, rest, Twice: 1, Basic: 1, $"{summary}, with set logs");
 }

@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Core.Logs;
 using Toystore.Core.Placement;
 
 namespace Toystore.Tests.Core.Placement;
@@ -19,6 +20,20 @@ public sealed class SetLogChoiceTests
         );
     }
 
+    [Theory]
+    [InlineData(6)]
+    [InlineData(9)]
+    [InlineData(27)]
+    public void A_new_cluster_has_one_log_for_each_owner_set(int members)
+    {
+        var ring = new Ring(WithWantedLogs(Grown(members).After(new TopologyChange.Relayout()).Finish()));
+        var homes = SetLogChoice.HomesOf(ring)!;
+        Assert.Equal(members / 3, ring.Topology.Settings.SetLogs.Length);
+        Assert.All(SlotSet.All().Slots(), slot =>
+            Assert.Equal(ring.Owners(slot).ToArray().Order(), homes[slot.Index]!.Electorate.Voters.Members)
+        );
+    }
+
     [Fact]
     public void Logs_that_suit_the_topology_stay()
     {
@@ -36,6 +51,21 @@ public sealed class SetLogChoiceTests
         var logs = SetLogChoice.Next(new Ring(moved)).RemoveAll(static log => log.IsEnding);
         Assert.Equal(5, logs.Length);
         Assert.Null(moved.With(moved.Settings with { SetLogs = logs }).Finish().Member(leaver));
+    }
+
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(3, true)]
+    public void All_set_logs_end_if_the_main_log_may_have_lost_entries(int removed, bool areEnding)
+    {
+        var topology = WithWantedLogs(Grown(15).After(new TopologyChange.Relayout()).Finish());
+        var voters = VoterGroup.MajorityOf([.. topology.Settings.SetLogs.Select(static log => log.Leader).Order()]);
+        topology = topology.With(topology.Settings with { Electorate = new Electorate(1, voters) });
+        var next = topology.After(
+            ChangeConsent.LostWrites | ChangeConsent.StoppedForGood,
+            [.. voters.Members.Take(removed).Select(static voter => new TopologyChange.Remove(voter))]
+        );
+        Assert.All(VoterChoice.WithoutRemoved(next).Settings.SetLogs, log => Assert.Equal(areEnding, log.IsEnding));
     }
 
     [Fact]

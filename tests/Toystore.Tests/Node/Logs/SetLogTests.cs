@@ -152,9 +152,7 @@ public sealed class SetLogTests
             await cluster.PassAsync(3000);
             Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(survivor, $"incr {key}"));
             var problems = (await cluster.Nodes[survivor].Engine.View.StatusAsync()).Problems!;
-            Assert.Contains(problems, static problem =>
-                problem.Summary.StartsWith("3 of 6 set logs lack a majority", StringComparison.Ordinal)
-            );
+            Assert.Contains(problems, static problem => problem.Summary.StartsWith("1 of 2 set logs", StringComparison.Ordinal));
 
             cluster.Change(topology =>
                 topology.After(
@@ -164,7 +162,8 @@ public sealed class SetLogTests
             );
             await cluster.PassAsync(3 * LogWorld.Settling);
             Assert.Equal("2", await cluster.AskAsync(survivor, $"incr {key}"));
-            Assert.Equal((4, 0), (cluster.SetLogs().Count, cluster.SlotsAtMain()));
+            Assert.Equal(0, cluster.SlotsAtMain());
+            Assert.All(cluster.SetLogs(), static log => Assert.Equal(3, log.Electorate.Voters.Members.Length));
             cluster.Nodes.ForEach(static node => node.Log.Collector.Clear()); // the owners report that records may be lost
         });
 
@@ -173,7 +172,7 @@ public sealed class SetLogTests
         SetLogWorld.Run(static async cluster =>
         {
             var view = cluster.Nodes[2].Engine.View;
-            Assert.All((await view.RingAsync()).Ranges, static range => Assert.Equal(range.Owners[0], range.Leader));
+            Assert.All((await view.RingAsync()).Ranges, static range => Assert.Equal(range.Owners.Max(), range.Leader));
             Assert.Equal("n6", (await view.PlacementAsync(cluster.KeyLedBy(5))).Leader);
             await ProblemTests.AssertNoneAsync(cluster);
 

@@ -1,5 +1,10 @@
 using System.Diagnostics.Metrics;
+using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Node.Backup;
+using Toystore.Node.Logs;
+using Toystore.Node.Operators;
+using Toystore.Tests.Core.Placement;
 using Toystore.Tests.Node.Backup;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
@@ -176,8 +181,48 @@ public sealed class ProblemTests
         {
             Layout = new LayoutStatus([new RegionStatus("west", "follower", 3, up, 0, lag, "")], [], [], 0),
         };
-        var topology = Core.Placement.Clusters.Topology(Core.Placement.Clusters.Of(3));
-        Assert.Equal(kind, Toystore.Node.Operators.ProblemRules.Find(status, topology, default).SingleOrDefault()?.Kind);
+        var topology = Clusters.Topology(Clusters.Of(3));
+        Assert.Equal(kind, ProblemRules.Find(status, topology, default).SingleOrDefault()?.Kind);
+    }
+
+    [Theory]
+    [InlineData(6, "All", 0.3, null)]
+    [InlineData(6, "All", 0.5, "run `toystore cluster set order slot`")]
+    [InlineData(3, "All", 0.5, "Add nodes. If your programs")]
+    [InlineData(3, "Slot", 0.5, "toystore serve --join")]
+    [InlineData(6, "Slot", 0.5, "one hash tag")]
+    public void A_busy_leader_is_reported_with_the_step_that_spreads_its_work(int members, string order, double load, string? remedy)
+    {
+        var leader = new NodeStatus("1", 1, 1, 1, 1, 1, 0, 0, 0, 0, 0, 0, 0, 0, "fsync", null) { LeaderLoad = load };
+        var all = Enumerable
+            .Range(1, members)
+            .Select(number => new MemberStatus($"n{number}", "z", 1, "", null, null, 1, true, null, number == 1 ? leader : null));
+        var status = new ClusterStatus("", "", "n1", true, "", 3, 3, 2, 2, [.. all]);
+        var topology = Clusters.Topology(Clusters.Of(members)).FoundedAt(ClusterLevel.Newest);
+        topology = topology.With(topology.Settings with { Order = Enum.Parse<CommandOrder>(order) });
+
+        var problem = ProblemRules.Find(status, topology, default).SingleOrDefault(static each => each.Kind == ClusterProblem.BusyLeader);
+        Assert.Equal(remedy is null, problem is null);
+        Assert.Contains(remedy ?? "", problem?.Remedy ?? "", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_leaders_load_is_its_share_of_the_last_ten_seconds()
+    {
+        var time = new FakeTimeProvider();
+        var load = new LoopLoad(time);
+        foreach (var isLeading in (bool[])[true, false])
+        {
+            for (var turn = 0; turn < 10; turn++)
+            {
+                time.Advance(TimeSpan.FromMilliseconds(400));
+                var beganAt = time.GetTimestamp();
+                time.Advance(TimeSpan.FromMilliseconds(600));
+                load.Add(beganAt, isLeading);
+            }
+
+            Assert.Equal(isLeading ? 0.6 : 0, load.Share, precision: 3);
+        }
     }
 
     [Fact]

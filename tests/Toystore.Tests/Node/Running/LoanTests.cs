@@ -16,15 +16,15 @@ public sealed class LoanTests
     private const int StayIsOver = 1500;
 
     [Fact]
-    public void Each_member_runs_the_slots_that_it_owns_first_without_the_main_log() =>
+    public void Each_owner_set_runs_its_slots_without_the_main_log() =>
         SetLogWorld.Run(static async cluster =>
         {
-            Assert.All(Enumerable.Range(0, 6), node => Assert.InRange(cluster.SlotsAt(node), Slot.Count / 7, Slot.Count / 5));
+            Assert.Equal([Slot.Count / 2, Slot.Count / 2], Enumerable.Range(0, 6).Select(cluster.SlotsAt).Where(static slots => slots > 0));
             await cluster.PassAsync(100);
             cluster.Fabric.Sent.Clear();
             for (var node = 0; node < 6; node++)
             {
-                Assert.Equal("1", await cluster.AskAsync(5 - node, $"incr {cluster.KeyLedBy(node)}"));
+                Assert.Equal("1", await cluster.AskAsync(0, $"incr {cluster.KeyLedBy(node)}"));
             }
 
             Assert.Equal(0, cluster.OperationsSent(static log => log.IsMain));
@@ -154,6 +154,25 @@ public sealed class LoanTests
                 var operation = new Operation([Asking.WordsOf($"incr {one}")]) { Try = new CallTry(lane: 1, number, isRepeat) };
                 return Asking.Text(await cluster.Nodes[isRepeat ? 3 : 4].Engine.Commands.RunAsync(operation));
             }
+        });
+
+    [Fact]
+    public void A_set_log_hears_of_no_receipt_whose_write_may_yet_be_lost() =>
+        SetLogWorld.Run(static async cluster =>
+        {
+            var (one, other) = KeysInTwoSets(cluster);
+            await cluster.ExecAsync(0, $"incr {one}", $"incr {other}");
+            cluster.Delay(0, static request => request is PeerRequest.ToVoter { Log.IsMain: true }, 200, 1, 2, 3, 4, 5);
+            var number = new CallTry(lane: 1, cluster.Time.GetUtcNow().UtcTicks, isRepeat: false);
+            var writing = cluster.Nodes[0].Engine.Commands.RunAsync(new Operation([Asking.WordsOf($"incr {one}")]) { Try = number });
+            await cluster.PassAsync(10);
+
+            cluster.Fabric.Sent.Clear();
+            var recalling = cluster.ExecAsync(0, $"incr {one}", $"incr {cluster.KeyLedBy(5, "third")}");
+            await cluster.PassAsync(100);
+            Assert.Equal(0, cluster.OperationsSent(static log => !log.IsMain));
+            Assert.Equal("2", Asking.Text(await writing));
+            Assert.Equal("[3 1]", await recalling);
         });
 
     [Fact]

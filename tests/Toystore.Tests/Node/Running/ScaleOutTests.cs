@@ -13,15 +13,17 @@ namespace Toystore.Tests.Node.Running;
 [Slow]
 public sealed class ScaleOutTests(ITestOutputHelper output)
 {
+    private const int Minute = 60_000;
     private const int Wave = 256;
     private const int Keys = 100_000;
     private const double RequestsPerSecond = 50_000;
     private const string Transfer = "redis.call('decr', KEYS[1]) return redis.call('incr', KEYS[2])";
 
     [Theory]
-    [InlineData(9, true, 0.13)]
+    [InlineData(9, true, 0.36)]
+    [InlineData(27, true, 0.13)]
     [InlineData(27, false, 0.05)]
-    public void Commands_of_one_slot_spread_over_all_nodes(int nodes, bool isLaidOut, double shareMax) =>
+    public void Commands_of_one_slot_spread_over_all_logs(int nodes, bool isLaidOut, double shareMax) =>
         SetLogWorld.Run(SetLogWorld.Six with { Members = nodes, IsLaidOut = isLaidOut }, async cluster =>
             Assert.InRange(await BusiestShareAsync(cluster, seconds: 0.3, hasScripts: false), 1.0 / nodes, shareMax)
         );
@@ -30,7 +32,7 @@ public sealed class ScaleOutTests(ITestOutputHelper output)
     public void One_percent_of_scripts_across_sets_does_not_draw_the_slots_to_the_main_log() =>
         SetLogWorld.Run(SetLogWorld.Six with { Members = 9 }, async cluster =>
         {
-            Assert.InRange(await BusiestShareAsync(cluster, seconds: 3, hasScripts: true), 1.0 / 9, 0.25);
+            Assert.InRange(await BusiestShareAsync(cluster, seconds: 3, hasScripts: true), 1.0 / 9, 0.45);
             output.WriteLine($"slots at the main log: {cluster.SlotsAtMain()}");
             Assert.InRange(cluster.SlotsAtMain(), 1, Slot.Count / 10);
         });
@@ -102,14 +104,15 @@ public sealed class ScaleOutTests(ITestOutputHelper output)
 
     private async Task<int> IdleCallsAsync(TestCluster cluster)
     {
-        await cluster.PassAsync(60_000);
+        // Floors pass the last writes within minutes. After that, members survey and compare only in every tenth turn.
+        await cluster.PassAsync(5 * Minute);
         cluster.Fabric.Sent.Clear();
-        await cluster.PassAsync(60_000);
+        await cluster.PassAsync(10 * Minute);
         var kinds = cluster.Fabric.Sent.CountBy(static sent =>
             $"{sent.Request.GetType().Name}{(sent.Request is PeerRequest.ToLog { Log.IsMain: false } ? " of set logs" : "")}"
         );
         output.WriteLine(
-            $"{cluster.Nodes.Count} nodes, {cluster.SetLogs().Count} set logs, calls in an idle minute: {string.Join(", ", kinds)}"
+            $"{cluster.Nodes.Count} nodes, {cluster.SetLogs().Count} set logs, calls in ten idle minutes: {string.Join(", ", kinds)}"
         );
         return cluster.Fabric.Sent.Count;
     }

@@ -39,7 +39,7 @@ internal static class SetLogWorld
     public static IReadOnlyList<SetLog> SetLogs(this TestCluster cluster) =>
         cluster.Nodes.First(static node => node.IsUp).Engine.Snapshot.Topology.Settings.SetLogs;
 
-    /// <summary>Returns a key whose first owner is a node.</summary>
+    /// <summary>Returns a key whose first owner is a node. In <see cref="Six"/>, the last node of its set runs it.</summary>
     public static Key KeyLedBy(this TestCluster cluster, int node, string prefix = "key") =>
         cluster.KeyWhere(owners => owners[0] == node, prefix);
 
