@@ -1,6 +1,6 @@
 namespace Toystore.Core.Logs;
 
-/// <summary>The name of a log. The default is the main log. Any other is named after the topology that began it, so no name returns.</summary>
+/// <summary>The name of a log; by default the main one. Any other is named after the topology that began it, so no name returns.</summary>
 internal readonly record struct LogId(ulong Value)
 {
     private const int IndexBits = 16;

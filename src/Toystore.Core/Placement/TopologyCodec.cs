@@ -150,7 +150,7 @@ internal static class TopologyCodec
             SetLogs = (bits & WithSetLogs) == 0 ? [] : [.. reader.Items(reader.Count(bytesEach: 20), SetLog.Read)],
             Caches = (bits & WithCaches) == 0 ? CacheMarks.None : CacheMarks.Read(ref reader),
         };
-        reader.Require(settings.SetLogs.DistinctBy(static log => log.Id).Count() == settings.SetLogs.Length);
+        reader.Require(!reader.HasFailed && settings.SetLogs.DistinctBy(static log => log.Id).Count() == settings.SetLogs.Length);
         return (settings, (bits & WithRegions) == 0 ? RegionLayout.None : RegionLayout.Read(ref reader));
     }
 

@@ -22,7 +22,7 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
 {
     private const int ArrivalsMin = 4096;
     private const int ElementsOfArrival = 8; // a load reads about so many elements in the time of one quorum read
-    private const int BytesOfEntry = 750;
+    private const int BytesOfEntry = 760;
 
     private ImmutableSortedSet<Key> _arrivals = [];
     private Dictionary<Key, Element>? _hashed; // the elements whose names are not in the keys of their records

@@ -10,7 +10,7 @@ using Toystore.Node.Runtime;
 
 namespace Toystore.Node;
 
-/// <summary>The parts of one log at one node, wired together. A node that does not vote in a set log uses only <see cref="Client"/>.</summary>
+/// <summary>The parts of one log at one node. A node that does not vote in a set log uses only <see cref="Client"/>.</summary>
 internal sealed class VoterParts
 {
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(10);

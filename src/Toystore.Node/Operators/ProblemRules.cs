@@ -79,7 +79,15 @@ internal static class ProblemRules
             .Settings.SetLogs.Select(static log => log.Electorate.Voters)
             .Where(voters => voters.Members.Count(voter => !away.Contains($"{voter}")) < voters.Needed)
             .ToList();
-        List<string> nodes = [.. stopped.SelectMany(static voters => voters.Members).Distinct().Order().Select(static voter => $"{voter}").Where(away.Contains)];
+        List<string> nodes =
+        [
+            .. stopped
+                .SelectMany(static voters => voters.Members)
+                .Distinct()
+                .Order()
+                .Select(static voter => $"{voter}")
+                .Where(away.Contains),
+        ];
         if (stopped.Count > 0 && status.Log is { Leader: not null } && !AreInLostRegions(nodes, status))
         {
             yield return new(

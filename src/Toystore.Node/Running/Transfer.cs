@@ -17,7 +17,7 @@ internal sealed record Transfer(
     IReadOnlyCollection<CallReceipt> Receipts
 )
 {
-    /// <summary>Those of the slots that the main log wants back.</summary>
+    /// <summary>The offered slots that the main log wants back.</summary>
     public IReadOnlyList<Slot> Recalled { get; init; } = [];
 
     /// <summary>Decodes a transfer; null if the bytes are malformed.</summary>

@@ -55,7 +55,7 @@ internal sealed class OrderSearch
     /// <summary>Checks a history, and explains the result.</summary>
     /// <param name="history">Up to 128 calls on keys that were absent before. Those of a connection are in the order of sending.</param>
     /// <param name="budget">The number of orders that may be extended.</param>
-    /// <param name="isBySlot">True under <c>order slot</c>, where a connection's calls keep their order only if they share a hash tag.</param>
+    /// <param name="isBySlot">True under <c>order slot</c>, where a connection's calls keep their order only within a hash tag.</param>
     public static (Verdict Verdict, string Explanation) Check(IEnumerable<Call> history, int budget = 500_000, bool isBySlot = false)
     {
         var relevant = history.Where(static call =>

@@ -24,8 +24,8 @@ internal static class OrderMutations
             "An operation falls back as soon as no leader answers.",
             new Edit(
                 "src/Toystore.Node/Clients/Pipeline.cs",
-                "replies is null && finder.IsOutOfReach;",
-                "replies is null && (IsPlanted || finder.IsOutOfReach);"
+                "replies is null && batch.Log.Finder.IsOutOfReach;",
+                "replies is null && (IsPlanted || batch.Log.Finder.IsOutOfReach);"
             )
         )
         {

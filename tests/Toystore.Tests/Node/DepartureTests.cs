@@ -11,7 +11,7 @@ public sealed class DepartureTests
     [Fact]
     public void A_member_that_is_removed_while_it_runs_ends_all_it_does_and_says_why()
     {
-        var world = new World(1, new Shape { Members = 4 });
+        var world = new World(1, new Shape { Members = 4, Settings = new(CommandOrder.All, WithoutMajority.Merge) });
         world.Loop.Run(async () =>
         {
             await world.StartAllAsync();

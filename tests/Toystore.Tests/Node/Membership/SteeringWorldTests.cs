@@ -1,4 +1,5 @@
 using Toystore.Core.Membership;
+using Toystore.Core.Placement;
 using Toystore.Node.Peers;
 using Toystore.Simulation.Disks;
 using Toystore.Simulation.Worlds;
@@ -187,7 +188,7 @@ public sealed class SteeringWorldTests
 
     private static void Run(Func<World, Task> scenario)
     {
-        var world = new World(1, new Shape { Members = 5 });
+        var world = new World(1, new Shape { Members = 5, Settings = new(CommandOrder.All, WithoutMajority.Merge) });
         world.Loop.Run(async () =>
         {
             await world.StartAllAsync();
