@@ -134,7 +134,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The log's leader has kept changing for half an hour, {{ $value | humanize }} times in ten minutes. Look for a voter that hangs at times, or for voters that cannot reach each other."
-          runbook: docs/operations/monitoring.md#the-log
+          runbook: docs/operations/monitoring.md#metrics
 
       - alert: ToystoreWritesWait
         expr: max by (job) (avg_over_time(toystore_leader_stalled[10m])) > 0.5
@@ -142,7 +142,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Writes wait {{ $value | humanizePercentage }} of the time, because owners store them too slowly. `toystore status` names those owners. Check their disks, or add nodes."
-          runbook: docs/operations/monitoring.md#the-log
+          runbook: docs/operations/monitoring.md#metrics
 
       - alert: ToystoreClockSkew
         expr: abs(toystore_clock_skew_seconds) > 2

@@ -4,28 +4,22 @@ using Spectre.Console.Rendering;
 
 namespace Toystore.Cli.Status;
 
-/// <summary>Shows a cluster on a terminal: its state in a sentence, the members, their load, and their problems.</summary>
+/// <summary>Shows a cluster on a terminal: its state in a sentence, its problems, and its members.</summary>
 internal static class StatusTables
 {
-    /// <summary>Returns the whole picture.</summary>
+    /// <summary>Returns the whole picture. The members' views of each other are shown only if something is wrong with one of them.</summary>
     public static IRenderable Of(ClusterStatus status)
     {
-        var parts = Verdict(status);
-        parts.AddRange([
+        var isWell = status.Healthy && status.Members.All(IsWell);
+        return new Rows([
+            .. Verdict(status),
             .. status.Layout is { } layout ? (Table[])[Of(layout)] : [],
             Members(status),
-            Loads(status),
-            Gossip(status),
+            .. isWell ? [] : (Table[])[Gossip(status)],
             .. status.Caches is { } caches ? (Table[])[Of(caches)] : [],
             .. status.Log is { } log ? (Text[])[new($"leader {log.Leader ?? "none"}, voters {string.Join(", ", log.Voters)}")] : [],
-            new Text(
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"cluster {status.Cluster}, epoch {status.Epoch}, N={status.N} R={status.R} W={status.W}, {status.Copies} of {status.N} copies kept{(status.Layout is null ? "" : " in the home region")}; as {status.Asked} sees it"
-                )
-            ),
+            .. isWell ? [] : (Text[])[Footer(status)],
         ]);
-        return new Rows(parts);
     }
 
     /// <summary>Returns the table of the marked caches.</summary>
@@ -105,32 +99,31 @@ internal static class StatusTables
         return reported.Count > 0 && reported.TrueForAll(static vitals => vitals.Backup is null);
     }
 
+    private static bool IsWell(MemberStatus member) =>
+        member is { Membership: null or { State: "alive" }, Node.Membership: null or { HealthMultiplier: 1 } } && !Remarks(member).Any();
+
+    private static Text Footer(ClusterStatus status) =>
+        new(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"cluster {status.Cluster}, epoch {status.Epoch}, N={status.N} R={status.R} W={status.W}, {status.Copies} of {status.N} copies kept{(status.Layout is null ? "" : " in the home region")}; as {status.Asked} sees it"
+            )
+        );
+
     // Returns the table with the essentials: whether each member is up, and where.
-    private static Table Members(ClusterStatus status) =>
-        TableOf(
-            status.Members,
+    private static Table Members(ClusterStatus status)
+    {
+        (string, Func<MemberStatus, Text>)[] columns =
+        [
             ("node", member => new Text(member.Id)),
             ("is", member => HealthOf(member)),
             ("http", member => new Text(member.Http ?? "-")),
             ("redis", member => new Text(member.Redis ?? "-")),
             ("zone", member => new Text(member.Region is null ? member.Zone : $"{member.Region}/{member.Zone}")),
-            ("slots", member => new Text(Figures.Count(member.Slots))),
             ("up for", Reported(node => Figures.Duration(node.UptimeSeconds))),
             ("memory", Reported(node => Figures.Bytes(node.ResidentBytes))),
-            ("disk free", Reported(node => Figures.Bytes(node.BytesFree)))
-        );
-
-    private static Table Loads(ClusterStatus status)
-    {
-        (string, Func<MemberStatus, Text>)[] columns =
-        [
-            ("node", member => new Text(member.Id)),
-            ("weight", member => new Text(Figures.Count(member.Weight))),
-            ("processor", Reported(node => Figures.Duration(node.ProcessorSeconds))),
             ("disk used", Reported(node => Figures.Bytes(node.BytesUsed))),
-            ("reads", Reported(node => Figures.Count(node.Reads))),
-            ("writes", Reported(node => Figures.Count(node.Writes))),
-            ("failed", Reported(node => Figures.Count(node.Failures))),
+            ("disk free", Reported(node => Figures.Bytes(node.BytesFree))),
         ];
         return status.Members.Any(member => member.Node?.PeerTls is not null)
             ? TableOf(status.Members, [.. columns, ("peer tls", Reported(node => node.PeerTls ?? "none"))])

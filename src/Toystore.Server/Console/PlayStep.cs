@@ -24,7 +24,7 @@ internal sealed record PlayStep(string Sentence, string Link, string Page)
     public static readonly PlayStep Outnumbered = new(
         "One side has too few nodes for a write. It refuses writes, because it has nobody to stand in. Try it, then click Heal.",
         "What works in a partition",
-        "docs/guarantees#during-a-partition"
+        "docs/partitions"
     );
     public static readonly PlayStep Waiting = new(
         "A write is waiting for its copies. It may already be read on its side, but it is not confirmed yet.",

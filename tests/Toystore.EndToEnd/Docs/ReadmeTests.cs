@@ -2,9 +2,13 @@ using Toystore.EndToEnd.Processes;
 
 namespace Toystore.EndToEnd.Docs;
 
-/// <summary>The commands in the documentation do what it says.</summary>
+/// <summary>The commands in the README and the reference do what they say.</summary>
+[Collection(StandardPorts)]
 public sealed class ReadmeTests : RealProcessTests
 {
+    /// <summary>The collection of the tests whose cluster has the ports that the documentation names.</summary>
+    public const string StandardPorts = nameof(StandardPorts);
+
     private const char Mark = '\x01';
     private const string AsAtTerminal = "exec 2>&1 </dev/null\nredis-cli() { command redis-cli --no-raw \"$@\"; }\n";
 
@@ -16,7 +20,7 @@ public sealed class ReadmeTests : RealProcessTests
         var commands = new List<ReadmeCommand>();
         var pages = new List<string>();
         string[] first = ["README.md", Path.Combine("docs", "getting-started", "tour.md")]; // the tour goes on where the README ends
-        foreach (var page in first.Union(Dotnet.Pages()))
+        foreach (var page in first.Union(Dotnet.Pages().Where(static page => Path.GetDirectoryName(page) != Path.Combine("docs", "guide"))))
         {
             var read = ReadmeCommand.Read(await File.ReadAllLinesAsync(Path.Combine(Dotnet.Repository, page), Cancel));
             Assert.True(read.Count > 0 || !first.Contains(page), $"{page} has no ```console block with a command that is tested.");

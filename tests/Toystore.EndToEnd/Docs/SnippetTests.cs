@@ -47,8 +47,8 @@ public sealed partial class SnippetTests
 
     private static readonly string ReleasedExamples = Path.Combine(Dotnet.Repository, "tests", "Released", "examples.txt");
 
-    // All that this project references, directly or not, so a new package is included.
-    private static readonly Lazy<CSharpCompilation> Libraries = new(static () =>
+    /// <summary>A program with all that this project references, directly or not, so that a new package is included.</summary>
+    internal static readonly Lazy<CSharpCompilation> Libraries = new(static () =>
     {
         var ours = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator);
         var hosting = ((string[])["Aspire.Hosting.dll", "Aspire.Hosting.Dotnet.dll", "Toystore.Aspire.Hosting.dll"]).Select(static name =>

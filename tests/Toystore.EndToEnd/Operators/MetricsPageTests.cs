@@ -210,7 +210,7 @@ public sealed partial class MetricsPageTests : RealProcessTests
     [GeneratedRegex(@"(?m)^          runbook: docs/\S+$")]
     private static partial Regex Runbook();
 
-    [GeneratedRegex(@"(?m)^\| `(toystore\.[\w.]+)` \| (\S+) \| ([^|]*)\|")]
+    [GeneratedRegex(@"(?m)^\| `(toystore\.[\w.]+)` \| (\S+) \|[^|]*\|([^|]*)\|")]
     private static partial Regex Row();
 
     [GeneratedRegex(@"`([\w.]+)`")]

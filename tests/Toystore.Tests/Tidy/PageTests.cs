@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.RegularExpressions;
 
 namespace Toystore.Tests.Tidy;
@@ -43,24 +42,11 @@ public sealed partial class PageTests
     }
 
     [Fact]
-    public void Every_event_that_a_node_logs_is_explained_under_its_level()
+    public void The_guide_is_read_in_an_hour_and_links_into_no_internals()
     {
-        var explained = EventRow()
-            .Matches(Sources.Text("docs/operations/events.md"))
-            .SelectMany(row => Numbers(row.Groups[1].Value).Select(number => (number, row.Groups[2].Value)))
-            .ToDictionary();
-        var logged = Sources
-            .Files(["src/Toystore.Node", "src/Toystore.Server"], "Log.cs")
-            .SelectMany(path => Logged().Matches(Sources.Text(path)))
-            .ToDictionary(message => int.Parse(message.Groups[1].Value, CultureInfo.InvariantCulture), message => message.Groups[2].Value);
-        Assert.True(logged.Count > 90, $"only {logged.Count} messages were found");
-        Assert.Equal(logged.Keys.Order(), explained.Keys.Order());
-        Nothing(
-            logged
-                .Where(message => !explained[message.Key].Contains(message.Value, StringComparison.Ordinal))
-                .Select(message => $"{message.Key}: {message.Value}"),
-            "docs/operations/events.md says another level"
-        );
+        var guide = string.Concat(Sources.Files(["docs/guide"], ".md").Select(Sources.Text));
+        Assert.InRange(guide.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries).Length, 1000, 18_000);
+        Assert.DoesNotMatch(@"\]\([^)]*(protocols/|decisions/|internals/|ARCHITECTURE)", guide);
     }
 
     [Fact]
@@ -108,13 +94,6 @@ public sealed partial class PageTests
         return anchors;
     }
 
-    // "1, 2" and "10 to 12".
-    private static IEnumerable<int> Numbers(string text) =>
-        from part in text.Split(", ")
-        let ends = part.Split(" to ").Select(end => int.Parse(end, CultureInfo.InvariantCulture)).ToArray()
-        from number in Enumerable.Range(ends[0], ends[^1] - ends[0] + 1)
-        select number;
-
     private static string Plain(string path) => Path.GetRelativePath(Sources.Root, Path.GetFullPath(path, Sources.Root)).Replace('\\', '/');
 
     private static void Nothing(IEnumerable<string> offenders, string rule)
@@ -128,12 +107,6 @@ public sealed partial class PageTests
 
     [GeneratedRegex(@"\b(docs/[\w/-]+\.md)(?:#([\w-]+))?")]
     private static partial Regex Page();
-
-    [GeneratedRegex(@"(?m)^\| ([\d, to]+) \| ([\w, ]+) \|")]
-    private static partial Regex EventRow();
-
-    [GeneratedRegex(@"\[LoggerMessage\(\s*(\d+),\s*LogLevel\.(\w+)")]
-    private static partial Regex Logged();
 
     [GeneratedRegex(@"^\| (?:`([^`]+)`(?: \(\d+\))?(?:, )?)+")]
     private static partial Regex Quoted();

@@ -24,6 +24,19 @@ public sealed class StatusTablesTests
         Assert.Equal(["All is well.", "Settings differ.", "n1 is busy.", "  Remedy: Add nodes."], LinesAboveTheTables(status));
     }
 
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 2)]
+    public void A_healthy_status_is_one_table_without_incarnations_and_epochs(bool isHealthy, int tables)
+    {
+        using var terminal = new TestTerminal();
+        terminal.Open().Tables.Write(StatusTables.Of(Well with { Healthy = isHealthy }));
+
+        Assert.Equal(tables, terminal.Output.Count('╭'));
+        Assert.Equal(!isHealthy, terminal.Output.Contains("incarnation", StringComparison.Ordinal));
+        Assert.Equal(!isHealthy, terminal.Output.Contains("epoch", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void A_cluster_that_awaits_its_upgrade_says_so_first_and_once()
     {

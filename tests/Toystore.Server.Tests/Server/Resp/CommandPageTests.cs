@@ -64,6 +64,17 @@ public sealed class CommandPageTests
     }
 
     [Fact]
+    public void The_page_that_the_error_names_says_what_to_use_instead_of_each_missing_command()
+    {
+        var page = Sources.Text("docs/redis.md");
+        var advice = page[page.IndexOf("| Missing | Use instead |", StringComparison.Ordinal)..].Split("\n\n")[0];
+        var missing = Rows().Select(static row => row.Split(" | ")).Where(static cells => cells[1] == "**missing**");
+        Assert.All(missing.SelectMany(static cells => cells[2].TrimEnd('\n', '|', ' ').Split(' ')), name =>
+            Assert.Contains(name, advice, StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
     public void Each_variant_differs_from_the_simplest_form_of_its_command() =>
         Assert.All(Variants, variant => Assert.NotEqual(KindOf(SimplestOf(NameIn(variant))), KindOf(variant)));
 
