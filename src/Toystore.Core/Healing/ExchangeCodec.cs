@@ -5,7 +5,7 @@ using Toystore.Core.Versions;
 namespace Toystore.Core.Healing;
 
 /// <summary>
-/// The encoding of an exchange's messages; <c>docs/protocols/anti-entropy.md</c> has the layout. Reading trusts nothing, never throws, and
+/// The encoding of an exchange's messages (docs/protocols/anti-entropy.md). Reading trusts nothing, never throws, and
 /// accepts only bytes that writing would produce; values and keys are slices of the input.
 /// </summary>
 internal static partial class ExchangeCodec

@@ -5,7 +5,7 @@ namespace Toystore.Core.Healing;
 
 /// <summary>
 /// A request from the node that began an exchange to the other one, encoded by <see cref="ExchangeCodec"/>.
-/// <c>docs/protocols/anti-entropy.md</c> shows the whole conversation.
+/// <c>docs/protocols/anti-entropy.md</c> has the steps.
 /// </summary>
 internal abstract record ExchangeRequest
 {

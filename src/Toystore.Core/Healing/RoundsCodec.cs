@@ -6,7 +6,7 @@ using Toystore.Core.Versions;
 namespace Toystore.Core.Healing;
 
 /// <summary>
-/// The encoding of the messages that raise floors, laid out in docs/protocols/anti-entropy.md. Input may be hostile: an invalid message
+/// The encoding of the messages that raise floors (docs/protocols/floors.md). Input may be hostile: an invalid message
 /// reads as null, and a message allocates at most 256 KiB and a small multiple of its bytes.
 /// </summary>
 internal static class RoundsCodec

@@ -4,7 +4,7 @@ using Toystore.Core.Placement;
 
 namespace Toystore.Core.Voting;
 
-/// <summary>Encodes ballots and slots, alike in messages and on the disk (docs/protocols/wire.md).</summary>
+/// <summary>Encodes ballots and slots, alike in messages and on the disk (docs/protocols/storage.md).</summary>
 internal static class VoteParts
 {
     public const int BallotBytesMax = (2 * Varint.BytesMax) + 8;
