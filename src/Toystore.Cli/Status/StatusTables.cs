@@ -18,7 +18,7 @@ internal static class StatusTables
             .. isWell ? [] : (Table[])[Gossip(status)],
             .. status.Caches is { } caches ? (Table[])[Of(caches)] : [],
             .. status.Log is { } log ? (Text[])[new($"leader {log.Leader ?? "none"}, voters {string.Join(", ", log.Voters)}")] : [],
-            .. isWell ? [] : (Text[])[Footer(status)],
+            isWell ? new Text($"cluster {status.Cluster}; as {status.Asked} sees it") : Footer(status),
         ]);
     }
 

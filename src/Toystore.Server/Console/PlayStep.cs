@@ -74,7 +74,7 @@ internal sealed record PlayStep(string Sentence, string Link, string Page)
     public static readonly PlayStep Join = new(
         "A node joins and takes over its share of the data while reads and writes continue.",
         "How data moves",
-        "docs/protocols/topology#how-a-slot-moves"
+        "docs/protocols/moves"
     );
     public static readonly PlayStep Loss = new(
         "A node loses its disk. It detects that, and answers \"I do not know\" instead of \"not found\" until the others have refilled it.",

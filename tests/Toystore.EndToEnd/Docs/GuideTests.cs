@@ -13,6 +13,7 @@ namespace Toystore.EndToEnd.Docs;
 public sealed partial class GuideTests : RealProcessTests
 {
     private const string Started = "Application started";
+    private const string NewerLibrary = "CS1701"; // the SDK suppresses it too
 
     // Those of `dotnet new web`.
     private const string ImplicitUsings = """
@@ -97,7 +98,8 @@ public sealed partial class GuideTests : RealProcessTests
             .Libraries.Value.RemoveAllSyntaxTrees()
             .AddSyntaxTrees(CSharpSyntaxTree.ParseText(usings), CSharpSyntaxTree.ParseText(code))
             .Emit(program);
-        Assert.Empty(result.Diagnostics.Where(static each => each.Severity >= DiagnosticSeverity.Warning).Select(each => $"{page}: {each}"));
+        var problems = result.Diagnostics.Where(static each => each.Severity >= DiagnosticSeverity.Warning && each.Id != NewerLibrary).ToList();
+        Assert.True(problems.Count == 0, $"{page}: {string.Join('\n', problems)}");
     }
 
     // Applications that are nodes may wait for each other.

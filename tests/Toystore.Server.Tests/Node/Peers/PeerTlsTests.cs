@@ -255,6 +255,7 @@ public sealed class PeerTlsTests : IDisposable
         };
         var second = nodes.AskAsync(message).AsTask();
         await PassAsync(Look);
+        await UntilAsync(() => _time.IsArmedFor(Look)); // it has looked, and found the first message unanswered
         Assert.Equal(1, Count(nodes.AskerLog, "Connected"));
 
         answer.SetResult(new PeerReply.Published(1));

@@ -90,10 +90,12 @@ public sealed class TlsRefusalTests : IDisposable
     public async Task A_refused_certificate_reaches_neither_the_api_nor_the_console(string version)
     {
         await using var server = await StartAsync();
-        using var handler = new SocketsHttpHandler { SslOptions = Options(_servers.Issue("sibling", Later)) };
-        using var http = new HttpClient(handler) { DefaultRequestVersion = Version.Parse(version) };
+        var certificate = _servers.Issue("sibling", Later);
         foreach (var path in (string[])["/v1/keys", "/console/", "/"])
         {
+            // The node closes the connection after its answer, and a client may try to use it again before it notices.
+            using var handler = new SocketsHttpHandler { SslOptions = Options(certificate) };
+            using var http = new HttpClient(handler) { DefaultRequestVersion = Version.Parse(version) };
             using var answer = await http.GetAsync(new Uri($"https://{server.Http}{path}"), Cancel);
             Assert.Equal((version, HttpStatusCode.Unauthorized), (answer.Version.ToString(), answer.StatusCode));
             Assert.Contains("refuses the client certificate", await answer.Content.ReadAsStringAsync(Cancel), StringComparison.Ordinal);
