@@ -51,7 +51,7 @@ internal sealed record NamedTheme(string Name, ulong First, ulong Rest, ulong Tw
         new("logs", 39_500_000, Rest: 6, Twice: 1, Basic: 1, "logs that lose their ends"),
         BySlot("sets", 500_001, rest: 3, "faults of all kinds"),
         BySlot("sets-moves", 1_500_000, rest: 1, "nodes that come and go"),
-        BySlot("sets-collections", 15_500_002, rest: 1, "collections"),
+        BySlot("sets-collections", 15_500_004, rest: 1, "collections"),
         BySlot("sets-backups", 19_500_001, rest: 1, "backups and restores"),
         BySlot("sets-partitions", 23_500_000, rest: 1, "partitions"),
         BySlot("sets-bank", 25_500_001, rest: 3, "transfers in and across owner sets"),
