@@ -39,7 +39,7 @@ internal static class ClusterSettingCommands
         var value = new Argument<string>("VALUE")
         {
             Description =
-                "For order: all makes Redis commands atomic and ordered across slots; slot promises less, and is no faster. "
+                "For order: all makes Redis commands atomic and ordered across slots; slot promises less, and lets more nodes serve more. "
                 + "For without-majority: merge lets plain and merging Redis writes go on, and refuse does not.",
         };
         var command = new Command("set", "Change a setting of the whole cluster, while it runs.") { name, value };

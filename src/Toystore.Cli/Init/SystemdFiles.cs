@@ -87,7 +87,7 @@ internal static class SystemdFiles
     private static string Steps(InitPlan plan, string settings) =>
         $"""
             Next, on each machine, as root:
-              1. Install the runtime of ASP.NET Core 10, and copy the folder {plan.Program.ShellWord} to /opt/toystore.
+              1. Install the runtime of ASP.NET Core {Environment.Version.Major}, and copy the folder {plan.Program.ShellWord} to /opt/toystore.
                  chmod -R 755 /opt/toystore
                  Copy {settings} into /etc/toystore, and toystore@.service into /etc/systemd/system.
               2. useradd --system --home-dir /var/lib/toystore --shell /usr/sbin/nologin toystore{(plan.UsesTls ? CopyCertificates : "")}

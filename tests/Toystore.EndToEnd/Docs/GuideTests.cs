@@ -98,7 +98,9 @@ public sealed partial class GuideTests : RealProcessTests
             .Libraries.Value.RemoveAllSyntaxTrees()
             .AddSyntaxTrees(CSharpSyntaxTree.ParseText(usings), CSharpSyntaxTree.ParseText(code))
             .Emit(program);
-        var problems = result.Diagnostics.Where(static each => each.Severity >= DiagnosticSeverity.Warning && each.Id != NewerLibrary).ToList();
+        var problems = result
+            .Diagnostics.Where(static each => each.Severity >= DiagnosticSeverity.Warning && each.Id != NewerLibrary)
+            .ToList();
         Assert.True(problems.Count == 0, $"{page}: {string.Join('\n', problems)}");
     }
 

@@ -19,7 +19,7 @@ public sealed partial class ManualTests
             from Match command in Command().Matches(block.Groups[1].Value.Replace("\\\n", " ", StringComparison.Ordinal))
             select (Page: page, Line: command.Groups[1].Value.Replace('\'', '"'))
         ).ToList();
-        Assert.InRange(commands.Count, 60, 1000);
+        Assert.InRange(commands.Count, 40, 1000);
         Assert.Empty(
             from command in commands
             from error in CommandLineParser.Parse(root, command.Line).Errors

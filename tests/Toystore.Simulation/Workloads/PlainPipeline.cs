@@ -65,8 +65,12 @@ internal sealed class PlainPipeline(IClusterUnderTest cluster, History history, 
     private WriteOutcome.Done DoneOf(WriteOp write)
     {
         // The node counts the fallbacks of all its clients together. The dot shows whether this write was one of them.
-        var hasDotOfLog = write is { Dots.Count: > 0, IsOfLog: true };
-        if (cluster.Regions is not null && !write.Group.IsLocal && connection.MayHaveFallenBack && !hasDotOfLog)
+        var isInDoubt = cluster.Regions is not null && !write.Group.IsLocal && connection.MayHaveFallenBack;
+        if (isInDoubt && write is { Dots.Count: > 0, IsOfLog: true })
+        {
+            history.Note(write, "has the log's dot, although its node has counted a fallback");
+        }
+        else if (isInDoubt)
         {
             var inRegion = Math.Min(write.Needed, history.Groups.QuorumsOf(write.Key, history.Groups.RegionOf(write.Node)).Writes);
             return new WriteOutcome.Done(default, inRegion, write.Durability) { StandIns = inRegion };

@@ -167,11 +167,11 @@ public sealed class SeedTests
 
     [Fact]
     public void A_SET_that_the_log_has_made_is_no_fallback_although_its_node_has_counted_one() =>
-        AssertPasses(35_507_007, reaches: ["is told Done of v827"]);
+        AssertPasses(35_507_007, reaches: ["although its node has counted a fallback"]);
 
     [Fact]
     public void A_collection_is_loaded_although_five_owners_each_need_three_timeouts_for_a_page() =>
-        AssertPasses(19_508_027, reaches: ["The owners of the key are slow"]);
+        AssertPasses(9_019_508_027, reaches: ["The owners of the key are slow"]);
 
     // Assert.Null would cut the message short.
     private static void AssertPasses(ulong seed, string[] reaches, int[]? faults = null)

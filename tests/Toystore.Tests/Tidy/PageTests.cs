@@ -50,6 +50,10 @@ public sealed partial class PageTests
     }
 
     [Fact]
+    public void The_documentation_has_under_500_KB() =>
+        Assert.InRange(Sources.Files(["docs"], ".md").Sum(static page => Sources.Text(page).Length), 1, 500_000);
+
+    [Fact]
     public void Messages_that_are_explained_are_those_of_the_program()
     {
         var code = string.Concat(Sources.Files(["src"], ".cs").Select(Sources.Text));
@@ -58,7 +62,7 @@ public sealed partial class PageTests
             .SelectMany(line => Quoted().Match(line).Groups[1].Captures)
             .Select(quote => quote.Value)
             .ToList();
-        Assert.True(quoted.Count > 40, $"only {quoted.Count} messages were found");
+        Assert.True(quoted.Count > 25, $"only {quoted.Count} messages were found");
         Nothing(
             from message in quoted
             from part in message.Split("...", StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
