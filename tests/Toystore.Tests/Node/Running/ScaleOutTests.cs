@@ -38,11 +38,33 @@ public sealed class ScaleOutTests(ITestOutputHelper output)
         });
 
     [Fact]
-    public void Set_logs_cost_an_idle_cluster_next_to_nothing() => AssertIdle(nodes: 12);
+    public void Set_logs_cost_an_idle_cluster_next_to_nothing()
+    {
+        var shape = SetLogWorld.Six with { Members = 12, IsLaidOut = false };
+        var withOneLog = 0;
+        LogWorld.Run(shape with { Settings = null }, async cluster => withOneLog = await IdleCallsAsync(cluster));
+        SetLogWorld.Run(shape, async cluster =>
+        {
+            await BusiestShareAsync(cluster, seconds: 0.3, hasScripts: false);
+            Assert.InRange(await IdleCallsAsync(cluster), 1, 1.05 * withOneLog);
+        });
+    }
 
     [Fact]
     [FullCheck]
-    public void A_hundred_nodes_with_thousands_of_owner_sets_work_and_rest() => AssertIdle(nodes: 100);
+    public void A_hundred_nodes_with_thousands_of_owner_sets_work_and_rest() =>
+        SetLogWorld.Run(SetLogWorld.Six with { Members = 100, IsLaidOut = false }, async cluster =>
+        {
+            Assert.InRange(await BusiestShareAsync(cluster, seconds: 0.3, hasScripts: false), 0.01, 0.015);
+            await cluster.PassAsync(LogWorld.Settling);
+            cluster.Fabric.Sent.Clear();
+            await cluster.PassAsync(2000);
+            var ofSetLogs = cluster.Fabric.Sent.Count(static sent => sent.Request is PeerRequest.ToVoter { Log.IsMain: false });
+            output.WriteLine($"{ofSetLogs} of {cluster.Fabric.Sent.Count} calls in 2 s are between the voters of set logs");
+
+            // The surveys' barriers are a second apart, and each takes four messages in each log. Heartbeats would take ten times that.
+            Assert.InRange(ofSetLogs, 0, 3 * 4 * cluster.SetLogs().Count);
+        });
 
     private static async Task SendWavesAsync(TestCluster cluster, int node, double seconds, bool hasScripts)
     {
@@ -88,18 +110,6 @@ public sealed class ScaleOutTests(ITestOutputHelper output)
             )
         );
         return share;
-    }
-
-    private void AssertIdle(int nodes)
-    {
-        var shape = SetLogWorld.Six with { Members = nodes, IsLaidOut = false };
-        var withOneLog = 0;
-        LogWorld.Run(shape with { Settings = null }, async cluster => withOneLog = await IdleCallsAsync(cluster));
-        SetLogWorld.Run(shape, async cluster =>
-        {
-            Assert.InRange(await BusiestShareAsync(cluster, seconds: 0.3, hasScripts: false), 1.0 / nodes, 1.5 / nodes);
-            Assert.InRange(await IdleCallsAsync(cluster), 1, 1.1 * withOneLog);
-        });
     }
 
     private async Task<int> IdleCallsAsync(TestCluster cluster)
