@@ -6,7 +6,6 @@ using Toystore.Core.Logs;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
-using Toystore.Node.Peers.Messages;
 using Toystore.Node.Quorum;
 using Toystore.Node.Running;
 using Toystore.Node.Runtime;

@@ -78,7 +78,7 @@ internal sealed class AllSlotsRunner(
         }
 
         return attempts is { Flush: { IsCompleted: true } own, OfSetLogs: { IsCompleted: true, Result: var answers } }
-            ? ErrorIn(answers) ?? new Reply.Boolean(own.Result && answers.All(static answer => answer.Reply is Reply.Boolean(true)))
+            ? (Reply?)ErrorIn(answers) ?? new Reply.Boolean(own.Result && answers.All(static answer => answer.Reply is Reply.Boolean(true)))
             : null;
     }
 
@@ -103,7 +103,7 @@ internal sealed class AllSlotsRunner(
     private async Task<Reply> JoinBarriersAsync(SlotNumbers own)
     {
         var answers = await AskAsync(backlog.Loans.Borrowers, RecordCommands.Barrier);
-        return ErrorIn(answers) ?? Highest(own, answers);
+        return (Reply?)ErrorIn(answers) ?? Highest(own, answers);
     }
 
     // With several logs, each holds its writes until all have paused. A cut could otherwise have a write, and lack one that came before it.
@@ -134,7 +134,7 @@ internal sealed class AllSlotsRunner(
         var away = answers.Where(static answer => Errors.IsUnavailable(answer.Reply)).Select(static answer => answer.Log).ToHashSet();
         var own = SlotNumbers.Of(slot => away.Contains(backlog.Loans.BorrowerOf(slot)) ? Unreachable : pause.Numbers[slot]);
         var reached = Array.FindAll(answers, answer => !away.Contains(answer.Log));
-        return ErrorIn(reached) ?? Highest(own, reached);
+        return (Reply?)ErrorIn(reached) ?? Highest(own, reached);
     }
 
     private Reply? Resume(long id, Attempts attempts)
@@ -167,7 +167,8 @@ internal sealed class AllSlotsRunner(
         return answers;
     }
 
-    private static Reply? ErrorIn(Answer[] answers) => answers.Select(static answer => answer.Reply).OfType<Reply.Error>().FirstOrDefault();
+    private static Reply.Error? ErrorIn(Answer[] answers) =>
+        answers.Select(static answer => answer.Reply).OfType<Reply.Error>().FirstOrDefault();
 
     // A slot's numbers go on from log to log, so the highest is its last.
     private static Reply.Bulk Highest(SlotNumbers numbers, Answer[] answers)
