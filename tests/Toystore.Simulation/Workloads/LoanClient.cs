@@ -1,9 +1,7 @@
 using Toystore.Commands;
-using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Redis;
-using Toystore.Simulation.Scheduling;
 using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Workloads;
