@@ -548,6 +548,9 @@ internal sealed record Shape
                 Members <= N && this is { Regions: null, Upgrade: null, Carts: null, IsElastic: false, TroublesLeader: false }
                     ? N + 1
                     : Members,
+
+            // Among four nodes, a bridge cuts two links, and may take a node's majority.
+            FaultKinds = FaultKinds is [FaultKind.Bridge] && Order?.WaitMax is not null ? [FaultKind.CutOneWay] : FaultKinds,
             Intervals = Intervals with { Stay = TimeSpan.FromMilliseconds(chance.Pick([10, 50, 50, 250, 1000])) },
             Order = Order is null ? null : Order with { Mix = Order.Mix with { KeepsToSlots = true } },
             Loans = chance.Pick([LoanPlan.Settled, LoanPlan.Settled, LoanPlan.Beginning, LoanPlan.Switching]),
