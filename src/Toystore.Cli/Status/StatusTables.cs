@@ -7,7 +7,7 @@ namespace Toystore.Cli.Status;
 /// <summary>Shows a cluster on a terminal: its state in a sentence, its problems, and its members.</summary>
 internal static class StatusTables
 {
-    /// <summary>Returns the whole picture. The members' views of each other are shown only if something is wrong with one of them.</summary>
+    /// <summary>Returns the whole picture. It has the members' views of each other only if something is wrong.</summary>
     public static IRenderable Of(ClusterStatus status)
     {
         var isWell = status.Healthy && status.Members.All(IsWell);
@@ -120,9 +120,9 @@ internal static class StatusTables
             ("http", member => new Text(member.Http ?? "-")),
             ("redis", member => new Text(member.Redis ?? "-")),
             ("zone", member => new Text(member.Region is null ? member.Zone : $"{member.Region}/{member.Zone}")),
+            ("slots", member => new Text(Figures.Count(member.Slots))),
             ("up for", Reported(node => Figures.Duration(node.UptimeSeconds))),
             ("memory", Reported(node => Figures.Bytes(node.ResidentBytes))),
-            ("disk used", Reported(node => Figures.Bytes(node.BytesUsed))),
             ("disk free", Reported(node => Figures.Bytes(node.BytesFree))),
         ];
         return status.Members.Any(member => member.Node?.PeerTls is not null)

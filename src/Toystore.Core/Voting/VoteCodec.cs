@@ -5,7 +5,7 @@ using Toystore.Core.Versions;
 namespace Toystore.Core.Voting;
 
 /// <summary>
-/// Encodes or decodes the votes of one message or record (docs/protocols/storage.md). The votes of a proposal share its list of slots, which
+/// Encodes or decodes the votes of one record (docs/protocols/storage.md). The votes of a proposal share its list of slots, which
 /// is written only with the first of them: a proposal for n slots would otherwise take n * n entries.
 /// </summary>
 internal struct VoteCodec

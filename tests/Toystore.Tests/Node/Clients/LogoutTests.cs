@@ -5,7 +5,7 @@ using Toystore.Tests.Node.Worlds;
 namespace Toystore.Tests.Node.Clients;
 
 /// <summary>
-/// The promises of docs/guarantees.md#with-a-majority. Nodes 1, 2 and 3 own the session, for which <c>KEY</c> stands. It is a string, or a hash
+/// The promises of docs/guarantees.md. Nodes 1, 2 and 3 own the session, for which <c>KEY</c> stands. It is a string, or a hash
 /// as in ASP.NET's Redis cache, whose sliding expiry is an <c>EXPIRE</c>.
 /// </summary>
 public sealed class LogoutTests
