@@ -19,6 +19,7 @@ public sealed partial class SnippetTests
         StackExchange.Redis Microsoft.Extensions.Caching.StackExchangeRedis ZiggyCreatures.Caching.Fusion RedLockNet.SERedis
         ZiggyCreatures.Caching.Fusion.Backplane.StackExchangeRedis ZiggyCreatures.Caching.Fusion.Serialization.SystemTextJson
         RedLockNet.SERedis.Configuration Hangfire Hangfire.Redis.StackExchange Orleans.Hosting Microsoft.AspNetCore.Http
+        System.IO Microsoft.Extensions.Logging
         """;
 
     // The names that the text around a snippet has introduced.
