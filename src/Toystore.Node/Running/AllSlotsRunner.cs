@@ -93,6 +93,10 @@ internal sealed class AllSlotsRunner(
             stamp.Change();
             _nextBarrier = Deadline.After(Math.Min(backlog.Loans.Borrowers.Count, GapsMax) * BarrierGapOfLog, time);
             _barrier = (_barrier.Count + 1, JoinBarriersAsync(SlotNumbers.Of(backlog.NumberWithEffects)));
+            if (!_barrier.Reply.IsCompleted)
+            {
+                log.WakeAfter(_barrier.Reply); // it may end on another thread, after the answers have woken the loop
+            }
         }
 
         return attempts.BarriersBefore < _barrier.Count && _barrier.Reply.IsCompleted ? _barrier.Reply.Result : null;

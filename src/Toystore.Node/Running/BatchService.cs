@@ -62,10 +62,7 @@ internal sealed class BatchService(
 
             // A try that is given up may go on filling its footprints.
             var own = Footprint.AreWanted(operations) ? Array.ConvertAll(operations, WithOwnFootprint) : operations;
-            var running = RunAsync(named, own, deadline).AsTask();
-            return running.IsCompleted || await Alarm.EndsBeforeAsync(running, deadline, wheel)
-                ? await running
-                : BatchAnswer.Interrupted.Instance;
+            return await InTimeAsync(RunAsync(named, own, deadline).AsTask(), deadline);
         }
 
         // PeerService on the other node passes this request to AnswerAsync.
@@ -111,7 +108,14 @@ internal sealed class BatchService(
             from.HasFailed ? null
             : from.IsAtEnd ? []
             : OperationCodec.DecodeOperations(from.Rest(), _scripts);
-        return (operations is null ? BatchAnswer.NotTaken.Instance : await RunAsync(named, operations, deadline)).ToReply();
+        if (operations is null)
+        {
+            return BatchAnswer.NotTaken.Instance.ToReply();
+        }
+
+        // A set log can end while its node goes on, and then never answers what is left in its inbox.
+        var running = RunAsync(named, operations, deadline);
+        return (rank.Log.IsMain ? await running : await InTimeAsync(running.AsTask(), deadline)).ToReply();
     }
 
     private static ReadOnlyMemory<byte> Encode(BatchTry named, Operation[] operations, Dictionary<WordList, string>? digests)
@@ -134,6 +138,10 @@ internal sealed class BatchService(
 
     private static Operation WithOwnFootprint(Operation operation) =>
         operation.Footprint is null ? operation : operation with { Footprint = new Footprint() };
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<BatchAnswer> InTimeAsync(Task<BatchAnswer> running, Deadline deadline) =>
+        running.IsCompleted || await Alarm.EndsBeforeAsync(running, deadline, wheel) ? await running : BatchAnswer.Interrupted.Instance;
 
     private BatchAnswer.NoLeader NoLeader() => new(rank.LacksQuorum() ? Readiness.Unable : log.Readiness);
 

@@ -55,7 +55,8 @@ internal sealed class Transfers(
             }
         }
 
-        return new Transfer(handovers, parts, receipts.Horizon, hasReceipts && handovers.Count > 0 ? receipts.All : []);
+        // A copy, since an offer is encoded later, when the log has receipts that are not committed.
+        return new Transfer(handovers, parts, receipts.Horizon, hasReceipts && handovers.Count > 0 ? [.. receipts.All] : []);
     }
 
     /// <summary>Takes the slots of a transfer, but for those that the log has taken before.</summary>

@@ -1,3 +1,4 @@
+using System.Text;
 using Toystore.Calls;
 using Toystore.Commands;
 using Toystore.Core;
@@ -173,6 +174,42 @@ public sealed class LoanTests
             Assert.Equal(0, cluster.OperationsSent(static log => !log.IsMain));
             Assert.Equal("2", Asking.Text(await writing));
             Assert.Equal("[3 1]", await recalling);
+        });
+
+    [Fact]
+    public void An_offer_that_waits_for_its_commit_gains_no_later_receipt() =>
+        SetLogWorld.Run(static async cluster =>
+        {
+            var (one, other) = KeysInTwoSets(cluster);
+            await cluster.ExecAsync(0, $"incr {one}", $"incr {other}");
+            cluster.Delay(0, static request => request is PeerRequest.ToVoter { Log.IsMain: true }, 200, 1, 2, 3, 4, 5);
+            string[] busy = [$"{cluster.KeyLedBy(0, "busy")}", $"{cluster.KeyLedBy(cluster.SetWithout(0)[0], "busy")}"];
+            Dictionary<string, Task<Reply>> writes = [];
+            var receiptsOffered = 0;
+
+            // Each reply names its write. The first two slots go home meanwhile.
+            for (var lane = 1; lane <= 60; lane++)
+            {
+                var name = $"write-{lane}.";
+                var script = Words.Of("eval", $"redis.call('incr', KEYS[1]) return '{name}'", 2, busy[0], busy[1]);
+                var number = new CallTry((ulong)lane, cluster.Time.GetUtcNow().UtcTicks, isRepeat: false);
+                writes[name] = cluster.Nodes[lane % 6].Engine.Commands.RunAsync(new Operation([script.Kept()]) { Try = number }).AsTask();
+                cluster.Fabric.Sent.Clear();
+                await cluster.PassAsync(50);
+
+                var offered = writes.Where(write => IsOffered(write.Key)).ToList();
+                Assert.All(offered, static write => Assert.True(write.Value.IsCompleted, $"{write.Key} is not committed."));
+                receiptsOffered += offered.Count;
+            }
+
+            Assert.NotEqual(0, receiptsOffered);
+            await Task.WhenAll(writes.Values);
+
+            bool IsOffered(string name) =>
+                cluster.Fabric.Sent.Any(sent =>
+                    sent.Request is PeerRequest.RunBatch { Log.IsMain: false } offer
+                    && offer.Message.Span.IndexOf(Encoding.ASCII.GetBytes(name)) >= 0
+                );
         });
 
     [Fact]
