@@ -27,7 +27,7 @@ internal sealed class SetLogHost(
     private readonly HashSet<LogId> _started = [];
 
     /// <summary>The logs that this node has used, or votes in.</summary>
-    public IEnumerable<VoterParts> All => _logs.OrderBy(static each => each.Key.Value).Select(static each => each.Value);
+    public IEnumerable<VoterParts> All => _logs.ToArray().OrderBy(static each => each.Key.Value).Select(static each => each.Value);
 
     /// <summary>Returns the parts of a log; null if the topology has no such log.</summary>
     public VoterParts? Find(LogId id)

@@ -13,7 +13,8 @@ internal sealed class RespStats
     private readonly long[] _counts = new long[Enum.GetValues<RespCount>().Length];
 
     /// <summary>The numbers of errors by their first word.</summary>
-    public IEnumerable<KeyValuePair<string, long>> Errors => _errorsByCode.OrderBy(static each => each.Key, StringComparer.Ordinal);
+    public IEnumerable<KeyValuePair<string, long>> Errors =>
+        _errorsByCode.ToArray().OrderBy(static each => each.Key, StringComparer.Ordinal);
 
     /// <summary>One of the counts.</summary>
     public long this[RespCount count] => Volatile.Read(ref _counts[(int)count]);

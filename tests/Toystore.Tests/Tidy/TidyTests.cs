@@ -82,6 +82,18 @@ public sealed partial class TidyTests
             "wrap the comment at 140 characters"
         );
 
+    // These operators ask for the count, and then copy the entries. They throw if another thread adds one in between.
+    [Fact]
+    public void No_concurrent_dictionary_is_copied_in_two_steps() =>
+        Nothing(
+            from path in Sources.Files(["src"], ".cs")
+            from Match declaration in ConcurrentField().Matches(Sources.Text(path))
+            let name = declaration.Groups[1].Value
+            where Regex.IsMatch(Sources.Text(path), $@"\b{name}\s*\.(Order|ToList|Reverse|Shuffle|Concat|Append|Prepend)|\.\. {name}[\],]")
+            select $"{path}: {name}",
+            "take a snapshot with its own ToArray()"
+        );
+
     [Fact]
     public void A_summary_begins_with_the_noun_or_verb_of_its_member() =>
         Nothing(
@@ -169,6 +181,9 @@ public sealed partial class TidyTests
         var found = offenders.ToList();
         Assert.True(found.Count == 0, $"{rule}\n{string.Join('\n', found)}");
     }
+
+    [GeneratedRegex(@"ConcurrentDictionary<.*> (\w+) =")]
+    private static partial Regex ConcurrentField();
 
     [GeneratedRegex(
         @"^\s*(using System\.IO\b|using System\.Net\b(?!;)|using Microsoft\.Extensions)|\b(Task|ValueTask|ILogger|TimeProvider|File|Thread|async|await)\b(?=[ <.(])(?<!//.*)"
