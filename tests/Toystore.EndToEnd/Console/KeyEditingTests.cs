@@ -1,4 +1,5 @@
 using System.Text;
+using Microsoft.Playwright;
 
 namespace Toystore.EndToEnd.Console;
 
@@ -181,6 +182,7 @@ public sealed class KeyEditingTests : KeyPageTests
         Redis.Ask("HSETEX", "hash", "EX", "9000", "FIELDS", "1", "f", "old");
         await OpenAsync("hash");
         await Visit.SeesAsync(Box("Elements").GetByText("expires in 2 h"));
+        await Assertions.Expect(Visit.Button("Add")).ToBeEnabledAsync(); // or a quick Enter would be lost
         await Box("Field").FillAsync("f");
         await EnterAsync("Value", "new");
         await Visit.SeesAsync("Not added: this field exists already.");

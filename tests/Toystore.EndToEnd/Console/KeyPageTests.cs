@@ -51,6 +51,7 @@ public abstract class KeyPageTests : RealProcessTests
     protected async Task ConfirmAsync(string verb)
     {
         var dialog = Page.GetByRole(AriaRole.Dialog);
+        await Assertions.Expect(dialog.Locator("[data-dismiss]")).ToBeFocusedAsync(new() { Timeout = Limit }); // or it takes the key
         await dialog.GetByRole(AriaRole.Button, new() { Name = verb, Exact = true }).PressAsync("Enter");
         await Assertions.Expect(dialog).ToHaveCountAsync(0, new() { Timeout = Limit });
     }

@@ -100,6 +100,7 @@ public sealed class OverviewTests : RealProcessTests
 
         await visit.GoToAsync("events");
         await visit.Page.GetByLabel("Search").PressSequentiallyAsync("clients");
+        await visit.Page.WaitForURLAsync("**/events?search=clients"); // "clie" already finds the same events
         await visit.SeesAsync("1 to 100 of 250 events");
         await visit.TakePictureAsync("events-first");
         await NextAsync("101 to 200 of 250 events");

@@ -69,17 +69,16 @@ public sealed class ContainerTests(ContainerTests.Built built) : RealProcessTest
         await RunAsync(host, names, StartPodAsync, async () =>
         {
             var more = Keep(await StartPodAsync("toystore-3.toystore"));
-            await Polling.UntilAsync(
-                "it is a member",
-                async () => (await AskAsync(host, 3, "status")).Output.Contains("n4", StringComparison.Ordinal) || !more.IsRunning,
-                Cancel
-            );
+            await Polling.UntilAsync("it is a member, and has started", async () => !more.IsRunning || await HasJoinedAsync(), Cancel);
             Assert.True(more.IsRunning);
 
             var hook = Texts(container["lifecycle"]["preStop"]["exec"]["command"]);
             (await Keep(host.Start(names[0], [], [.. Secrets()], ["status"], entryPoint: [hook[0]])).EndAsync(Cancel)).Expect(0);
             return more;
         });
+
+        async Task<bool> HasJoinedAsync() =>
+            await AskAsync(host, 3, "status") is { ExitCode: 0 } status && status.Output.Contains("n4", StringComparison.Ordinal);
 
         // There are no Services here, so the first pod stands in for toystore-clients.
         async Task<RunningProcess> StartPodAsync(string name)

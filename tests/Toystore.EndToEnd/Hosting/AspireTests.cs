@@ -15,7 +15,8 @@ public sealed class AspireTests : RealProcessTests
     [FullCheck]
     public async Task The_app_host_runs_three_nodes_for_both_clients_and_keeps_their_data()
     {
-        using var game = new HttpClient { BaseAddress = new Uri($"http://localhost:{_ports[0]}") };
+        // Aspire builds the game first, and its proxy holds requests until then.
+        using var game = new HttpClient { BaseAddress = new Uri($"http://localhost:{_ports[0]}"), Timeout = 3 * Polling.Limit };
         var host = StartHost();
         var contract = new GameContract(game);
         await contract.CheckAsync(async () =>
