@@ -1,29 +1,19 @@
 using Toystore.Benchmarks.Programs;
+using Toystore.Benchmarks.TwoDisks;
 
 namespace Toystore.Benchmarks;
 
-/// <summary>Measures the headline tables of README.md and bench/README.md, with the settings that those pages state.</summary>
+/// <summary>Measures the tables of README.md: ten minutes for each figure.</summary>
 internal static class Headline
 {
-    private static readonly string[] Commands = ["SET", "GET", "INCR", "HSET", "HMGET", "EVAL"];
+    private const string TwoDisks = "--only increment --callers 64 --without follower --without connections --seconds 150 --rounds 4";
+    private const string Programs =
+        "--only BullMQ --only queue --only cache --only HSET --nodes 3 --redis redis-server --warm-up 30 --seconds 600 --rounds 1";
 
     public static async Task<int> RunAsync(TextWriter output)
     {
-        string[] commands = ["--requests", "100000", .. Commands.SelectMany(static name => new[] { "--only", name })];
-        (string Title, Func<Task<int>> RunAsync)[] tables =
-        [
-            ("Real programs", () => SustainedRates.RunAsync(output, ["--warm-up", "3", "--redis-steps", "3"])),
-            ("Redis commands", () => RedisCommandRates.RunAsync(output, commands)),
-            ("Failover", () => Failover.RunAsync(output)),
-            ("Regions", () => RegionLatencies.RunAsync(output, [])),
-        ];
-        var exitCode = 0;
-        foreach (var (title, runAsync) in tables)
-        {
-            output.WriteLine($"\n## {title}\n");
-            exitCode = Math.Max(exitCode, await runAsync());
-        }
-
-        return exitCode;
+        var first = await TwoDiskComparison.RunAsync(output, TwoDisks.Split(' '));
+        var second = await LogGates.RunAsync(output, Programs.Split(' '));
+        return Math.Max(first, second);
     }
 }

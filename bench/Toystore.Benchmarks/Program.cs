@@ -14,8 +14,6 @@ switch (args)
         return await Headline.RunAsync(Console.Out);
     case ["programs", .. var rest]:
         return await ProgramRates.RunAsync(Console.Out, rest);
-    case ["sustained", .. var rest]:
-        return await SustainedRates.RunAsync(Console.Out, rest);
     case ["gates", .. var rest]:
         return await LogGates.RunAsync(Console.Out, rest);
     case ["two-disks", .. var rest]:
@@ -96,7 +94,7 @@ switch (args)
         return 0;
     default:
         Console.Error.WriteLine(
-            "dotnet run -c Release --project bench/Toystore.Benchmarks -- headline | programs [--help] | sustained [--help] | gates [--help] | two-disks [--help] | client [--help] | scale-out [--help] | micro [BenchmarkDotNet's options] | synced-writes | rebuild [keys] [bytes of a value] | reads [keys] [MiB] | listing [keys] | healing-p99 [pairs] [keys] | elastic [MiB] | moves-p99 [pairs] | transfer-speed [MiB] | http [os|fsync] [rounds] | redis [rounds] [keys] [setting] | redis-commands [--help] | cache-removal [--help] | cache-churn [--help] | soak [--help] | redis-latency [rounds] | redis-keys [rounds] [most keys] | redis-budget [nodes] [pipeline] | redis-patterns [rounds] | etcd os|fsync [rounds] | failover | regions [--help] | watch | redis-builds OTHER.dll [rounds] [nodes] | redis-users [rounds] | backup [keys] [pairs] | collections [rounds] [nodes] | collection-sizes [most elements] | membership [--members n] [--sealed] ... | pictures docs/protocols"
+            "dotnet run -c Release --project bench/Toystore.Benchmarks -- headline | programs [--help] | gates [--help] | two-disks [--help] | client [--help] | scale-out [--help] | micro [BenchmarkDotNet's options] | synced-writes | rebuild [keys] [bytes of a value] | reads [keys] [MiB] | listing [keys] | healing-p99 [pairs] [keys] | elastic [MiB] | moves-p99 [pairs] | transfer-speed [MiB] | http [os|fsync] [rounds] | redis [rounds] [keys] [setting] | redis-commands [--help] | cache-removal [--help] | cache-churn [--help] | soak [--help] | redis-latency [rounds] | redis-keys [rounds] [most keys] | redis-budget [nodes] [pipeline] | redis-patterns [rounds] | etcd os|fsync [rounds] | failover | regions [--help] | watch | redis-builds OTHER.dll [rounds] [nodes] | redis-users [rounds] | backup [keys] [pairs] | collections [rounds] [nodes] | collection-sizes [most elements] | membership [--members n] [--sealed] ... | pictures docs/protocols"
         );
         return 2;
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Toystore.Client;
 
 namespace Toystore.Benchmarks.Programs;
 
@@ -13,6 +14,9 @@ namespace Toystore.Benchmarks.Programs;
 internal static class LogGates
 {
     private const string BullMq = "BullMQ";
+    private const string WorkQueue = "queue";
+    private const int Producers = 10;
+    private const int WaitingMax = 200;
     private const string Any = PipelinedLoad.Any;
     private const int FirstPort = 20_500;
     private const int StepSecondsMax = 15;
@@ -28,9 +32,8 @@ internal static class LogGates
 
     private static readonly Load[] Loads =
     [
-        new(BullMq, OfProgram, static (port, count, stopping) =>
-            BullMqLoad.SustainAsync(port, callers: 10, waitingMax: 200, count, stopping)
-        ),
+        new(BullMq, OfProgram, static (port, count, stopping) => BullMqLoad.SustainAsync(port, Producers, WaitingMax, count, stopping)),
+        new(WorkQueue, OfProgram, static (_, count, stopping) => SustainWorkQueueAsync(count, stopping)),
         new("cache", OfProgram, CacheLoad.SustainAsync),
         new("INCR", OfPipeline, Pipelined(["INCR", $"counter:{Any}"], RandomKeys)),
         new(
@@ -140,7 +143,7 @@ internal static class LogGates
                         output.WriteLine($" ({cluster.DescribeLeaders(follower)})");
                     }
 
-                    if (redis is not null)
+                    if (redis is not null && load.Name != WorkQueue)
                     {
                         await using var rivals = new RedisRivals(FirstPort - 10, "always", withGarnet: false);
                         await MeasureAsync(await rivals.StartWithReplicasAsync(output, 2, redis));
@@ -162,6 +165,13 @@ internal static class LogGates
             SteadyRun.Print(output, runs);
             output.WriteLine();
         }
+    }
+
+    // The client learns of the other nodes, and chooses among them as it does by default.
+    private static async Task SustainWorkQueueAsync(Action<int> count, CancellationToken cancellationToken)
+    {
+        using var client = new ToystoreHttpClient(new ToystoreHttpOptions { Nodes = [new Uri($"http://127.0.0.1:{FirstPort + 1}")] });
+        await WorkQueueLoad.SustainAsync(client, Producers, WaitingMax, count, cancellationToken);
     }
 
     // `keysAt` prepares the server at a port, and returns the source of key numbers for one run.

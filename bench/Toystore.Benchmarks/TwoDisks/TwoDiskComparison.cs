@@ -11,10 +11,12 @@ namespace Toystore.Benchmarks.TwoDisks;
 /// Increments, writes and reads at stores that have a write on two disks before they reply, each through its own .NET client, in turn:
 /// Toystore with the log, PostgreSQL with a synchronous standby, three members of etcd, and Redis with two replicas and <c>WAITAOF</c>.
 /// </summary>
-internal sealed class TwoDiskComparison(TextWriter output) : IAsyncDisposable
+internal sealed class TwoDiskComparison(TextWriter output, string[] leftOut) : IAsyncDisposable
 {
     private const int FirstPort = 20_400;
     private const int CallersMax = 64;
+    private const string Follower = "follower";
+    private const string Connections = "connections";
 
     private static readonly string[] Rivals = ["postgres", "etcd", "redis"];
     private static readonly (string Name, Func<DurableStore, StoreCall> Of)[] Operations =
@@ -37,9 +39,11 @@ internal sealed class TwoDiskComparison(TextWriter output) : IAsyncDisposable
         };
         var etcd = BenchOptions.Server("--etcd", "etcd");
         var redis = BenchOptions.Server("--redis", "redis-server");
-        var without = new Option<string[]>("--without") { Description = "A rival to leave out. May be repeated." }.AcceptOnlyFromAmong(
-            Rivals
-        );
+        var without = new Option<string[]>("--without")
+        {
+            Description =
+                "A rival to leave out, or the row for Toystore through a follower, or for Redis with many connections. May be repeated.",
+        }.AcceptOnlyFromAmong([.. Rivals, Follower, Connections]);
         var only = BenchOptions.Only([.. Operations.Select(static operation => operation.Name)]);
         var callers = new Option<int[]>("--callers")
         {
@@ -67,9 +71,10 @@ internal sealed class TwoDiskComparison(TextWriter output) : IAsyncDisposable
         command.SetAction(
             async (parsed, _) =>
             {
-                await using var comparison = new TwoDiskComparison(output);
+                var leftOut = parsed.GetValue(without) ?? [];
+                await using var comparison = new TwoDiskComparison(output, leftOut);
                 var (cluster, follower) = await comparison.StartToystoreAsync(parsed.GetRequiredValue(dll).FullName);
-                foreach (var rival in Rivals.Except(parsed.GetValue(without) ?? []))
+                foreach (var rival in Rivals.Except(leftOut))
                 {
                     await (
                         rival switch
@@ -93,7 +98,7 @@ internal sealed class TwoDiskComparison(TextWriter output) : IAsyncDisposable
                     await comparison.CompareAsync(name, of, plan, cluster);
                 }
 
-                output.WriteLine($"Toystore's first row ran {cluster.DescribeLeaders(follower)}.");
+                output.WriteLine($"A follower's calls went {cluster.DescribeLeaders(follower)}.");
             }
         );
         return command.Parse(args).InvokeAsync();
@@ -168,8 +173,12 @@ internal sealed class TwoDiskComparison(TextWriter output) : IAsyncDisposable
             }
         );
         OnStop(pinned.Dispose);
-        Add("Toystore, through a follower", pinned);
         Add("Toystore, routed by its client", cluster.Client);
+        if (!leftOut.Contains(Follower))
+        {
+            Add("Toystore, through a follower", pinned);
+        }
+
         return (cluster, follower);
 
         void Add(string name, ToystoreHttpClient client) =>
@@ -233,7 +242,10 @@ internal sealed class TwoDiskComparison(TextWriter output) : IAsyncDisposable
         }
 
         _stores.Add(WaitAofConnection.StoreOf("Redis, one connection", redis.Processor, [databases[0]]));
-        _stores.Add(WaitAofConnection.StoreOf("Redis, a connection for each caller", redis.Processor, [.. databases]));
+        if (!leftOut.Contains(Connections))
+        {
+            _stores.Add(WaitAofConnection.StoreOf("Redis, a connection for each caller", redis.Processor, [.. databases]));
+        }
     }
 
     private T Keep<T>(T started)
