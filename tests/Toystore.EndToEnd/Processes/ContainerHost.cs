@@ -172,6 +172,9 @@ internal sealed class ContainerHost : IAsyncDisposable
     {
         foreach (var network in _networks)
         {
+            // A container of a failed test still runs: a change of user has cancelled the signal of `--kill-child`.
+            await using var killing = RunningProcess.Start("sh", ["-c", """ip netns pids "$0" | xargs -r kill -KILL""", network]);
+            await killing.EndAsync(CancellationToken.None);
             await IpAsync(CancellationToken.None, "netns", "del", network);
         }
     }

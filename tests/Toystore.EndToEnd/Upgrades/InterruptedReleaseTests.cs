@@ -28,6 +28,7 @@ public sealed class InterruptedReleaseTests : KilledClusterTests
             new("f0b1760", 6),
             new TheoryDataRow<string, int>("cecd115", 7).WithTrait("Category", "FullCheck"),
             new("0.9.0", 7),
+            new("0.10.0", 8),
         ];
 
     [Theory]
@@ -55,7 +56,7 @@ public sealed class InterruptedReleaseTests : KilledClusterTests
         await ExpectWholeAsync(staying, acknowledged);
 
         // This build has run no write so far, so a vote that it recovers is one of the release.
-        if (level >= ClusterLevel.OfBallots)
+        if (level is >= ClusterLevel.OfBallots and < ClusterLevel.OfLog)
         {
             var printed = string.Concat(cluster.Nodes.Select(static node => node.Process.Text));
             Assert.Matches("with [1-9][0-9]* records of interrupted operations", printed);
@@ -121,12 +122,12 @@ public sealed class InterruptedReleaseTests : KilledClusterTests
                     && (await client.HintsAsync(Cancel)).Kept.Any(kept => kept.Target == stopped.Id),
                 Cancel
             );
+            await UntilWrittenBehindAsync();
             await steps.UntilBusyAsync();
             await cluster.KillAllAsync();
 
-            // Votes are open unless all clients happen to be between two steps.
             var acknowledged = new Acknowledgements(history.Remaining(), await steps.UntilEndedAsync());
-            if ((await OpenTransaction.FindAsync(cluster, acknowledged.Steps)).Any(static open => open.Payer.Votes >= 2))
+            if ((await OpenTransaction.FindAsync(cluster, acknowledged.Steps)).Contains(Interruption.OnlyInLog))
             {
                 acknowledged.Write(cluster);
                 await archive.WriteAsync(cluster.Folder);
@@ -134,7 +135,7 @@ public sealed class InterruptedReleaseTests : KilledClusterTests
             }
         }
 
-        Assert.Fail($"None of {AttemptsMax} kills left open votes.");
+        Assert.Fail($"None of {AttemptsMax} kills left a transfer that only the log has.");
     }
 
     private async Task RecordRefillAsync(ReleasedArchive archive)

@@ -22,6 +22,9 @@ public abstract class KilledClusterTests : RealProcessTests
         return cluster;
     }
 
+    /// <summary>Gives the leader time to write the clients' first steps to the copies. Too little only costs another attempt.</summary>
+    internal static Task UntilWrittenBehindAsync() => Task.Delay(TimeSpan.FromSeconds(12), TimeProvider.System, Cancel);
+
     /// <summary>Unpacks a cluster, whose nodes must be at that level. It is not started.</summary>
     internal async Task<RealCluster> UnpackAsync(ReleasedArchive archive, int level)
     {

@@ -34,6 +34,9 @@ public enum Interruption
 
     /// <summary>Across slots: only one of those two slots has a copy. Discarding the open votes would leave half of it.</summary>
     HalfStored,
+
+    /// <summary>It was acknowledged, and only the log has it. The copies have an earlier transfer.</summary>
+    OnlyInLog,
 }
 
 /// <summary>A transfer that was not acknowledged, as the directories of a killed cluster have it.</summary>
@@ -58,8 +61,8 @@ internal sealed record OpenTransaction(StepSequence Steps, OpenTransaction.Holde
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    /// <summary>Returns the transfers that have an open vote. Reads copies of the directories, since opening a store changes it.</summary>
-    public static async Task<List<OpenTransaction>> FindAsync(RealCluster cluster, IReadOnlyList<StepSequence> sequences)
+    /// <summary>Returns the stages of the open transfers. Reads copies of the directories, since opening a store changes it.</summary>
+    public static async Task<List<Interruption>> FindAsync(RealCluster cluster, IReadOnlyList<StepSequence> sequences)
     {
         var voted = new List<(Key Key, string Value)>();
         var stored = new List<(Key Key, string Value)>();
@@ -76,14 +79,29 @@ internal sealed record OpenTransaction(StepSequence Steps, OpenTransaction.Holde
             Directory.Delete(copy, recursive: true);
         }
 
+        var open = (
+            from steps in sequences
+            let next = steps.Acknowledged + 1
+            let each = new OpenTransaction(steps, HoldersOf(steps.Payer, -next), HoldersOf(steps.Payee, next))
+            where each.Payer.Votes + each.Payee.Votes > 0
+            select each
+        ).ToList();
+        foreach (var each in open)
+        {
+            TestContext.Current.TestOutputHelper?.WriteLine($"{each.Steps.Name}: {each.Interruption} {each.Payer} {each.Payee}");
+        }
+
         return
         [
-            .. from steps in sequences
-            let next = steps.Acknowledged + 1
-            let open = new OpenTransaction(steps, HoldersOf(steps.Payer, -next), HoldersOf(steps.Payee, next))
-            where open.Payer.Votes + open.Payee.Votes > 0
-            select open,
+            .. open.Select(static each => each.Interruption).OfType<Interruption>(),
+            .. sequences.Where(IsOnlyInLog).Select(static _ => Upgrades.Interruption.OnlyInLog),
         ];
+
+        bool IsOnlyInLog(StepSequence steps)
+        {
+            var balances = stored.FindAll(each => each.Key == steps.Payee).ConvertAll(static each => int.Parse(each.Value, provider: null));
+            return voted.Count == 0 && balances.Count > 0 && balances.Max() < steps.Acknowledged;
+        }
 
         Holders HoldersOf(Key key, int balance) =>
             new(voted.Count(each => each == (key, $"{balance}")), stored.Count(each => each == (key, $"{balance}")));
@@ -106,7 +124,7 @@ internal sealed record OpenTransaction(StepSequence Steps, OpenTransaction.Holde
     private static async Task<IEnumerable<(Key, string)>> VotedValuesAsync(RocksDbStore store)
     {
         var votes = new List<(Slot Slot, SlotVote Vote)>();
-        foreach (var record in await RecordsAsync(store, StoreArea.Votes))
+        foreach (var record in (await RecordsAsync(store, StoreArea.Votes)).Where(static record => !LogStore.IsSegment(record)))
         {
             var content = VoteRecords.Read(record);
             Assert.NotNull(content);

@@ -1,3 +1,4 @@
+using Toystore.Core;
 using Toystore.EndToEnd.Processes;
 using Toystore.EndToEnd.Workloads;
 using static Toystore.EndToEnd.Upgrades.Interruption;
@@ -19,6 +20,8 @@ public sealed class OpenVoteTests : KilledClusterTests
     [InlineData("0.9.0", 7, "slot", 3, TwoVotes, TwoVotesAcross)]
     [InlineData("0.9.0", 7, "all", 5, OneCopy, HalfStored)]
     [InlineData("0.9.0", 7, "slot", 5, TwoVotes, HalfVoted)]
+    [InlineData("0.10.0", 8, "all", 3, OnlyInLog)]
+    [InlineData("0.10.0", 8, "slot", 5, OnlyInLog)]
     public async Task Acknowledged_transactions_are_there_and_none_is_half_applied(
         string release,
         int level,
@@ -27,7 +30,7 @@ public sealed class OpenVoteTests : KilledClusterTests
         params Interruption[] interruptions
     )
     {
-        var archive = new ReleasedArchive(release, $"votes-{order}-{nodes}.tar.br");
+        var archive = new ReleasedArchive(release, $"{(level < ClusterLevel.OfLog ? "votes" : "log")}-{order}-{nodes}.tar.br");
         if (archive.AwaitsRecording)
         {
             await RecordAsync(archive, order, nodes, interruptions);
@@ -35,7 +38,7 @@ public sealed class OpenVoteTests : KilledClusterTests
 
         var cluster = await UnpackAsync(archive, level);
         var acknowledged = Acknowledgements.Read(cluster);
-        Assert.Empty(interruptions.Except(await InterruptionsAsync(cluster, acknowledged)));
+        Assert.Empty(interruptions.Except(await OpenTransaction.FindAsync(cluster, acknowledged.Steps)));
 
         foreach (var node in cluster.Nodes)
         {
@@ -54,17 +57,6 @@ public sealed class OpenVoteTests : KilledClusterTests
         await acknowledged.DeleteStepsAsync(cluster[1]);
         await cluster.KillAllAsync();
         Assert.Equal(0, await OpenTransaction.CountVotesAsync(cluster));
-    }
-
-    private static async Task<List<Interruption>> InterruptionsAsync(RealCluster cluster, Acknowledgements acknowledged)
-    {
-        var open = await OpenTransaction.FindAsync(cluster, acknowledged.Steps);
-        TestContext.Current.TestOutputHelper?.WriteLine(
-            string.Concat(
-                open.Select(static each => $"{each.Steps.Kind} {each.Steps.Name}: {each.Interruption} {each.Payer} {each.Payee}\n")
-            )
-        );
-        return [.. open.Select(static each => each.Interruption).OfType<Interruption>()];
     }
 
     // The nodes of a cluster never die at the same instant. Pausing them first keeps the others from noticing that one has.
@@ -101,11 +93,12 @@ public sealed class OpenVoteTests : KilledClusterTests
             var cluster = await StartRecordedAsync(shape);
             await Copies.WriteAsync(cluster[1], history, KeysBefore, longest: 500);
             var steps = new StepLoad(cluster.Nodes, clients);
+            await UntilWrittenBehindAsync();
             await steps.UntilBusyAsync();
             await KillOneAfterTheOtherAsync(cluster);
 
             var acknowledged = new Acknowledgements(history.Remaining(), await steps.UntilEndedAsync());
-            var found = await InterruptionsAsync(cluster, acknowledged);
+            var found = await OpenTransaction.FindAsync(cluster, acknowledged.Steps);
             if (!interruptions.Except(found).Any())
             {
                 acknowledged.Write(cluster);

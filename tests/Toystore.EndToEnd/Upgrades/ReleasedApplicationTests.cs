@@ -20,6 +20,7 @@ public sealed class ReleasedApplicationTests : RealProcessTests
     [InlineData("f0b1760", 6, "siblings")]
     [InlineData("cecd115", 7, "siblings")]
     [InlineData("0.9.0", 7, "siblings")]
+    [InlineData("0.10.0", 8, "replace")]
     public async Task An_application_runs_on_its_old_directory_from_its_first_call_on(string release, int level, string defaultPolicy)
     {
         var archive = new ReleasedArchive(release, "application.tar.br");

@@ -6,7 +6,7 @@ using Toystore.Tests.Released;
 
 namespace Toystore.EndToEnd.Upgrades;
 
-/// <summary>The client and the workers of the last release, at today's nodes.</summary>
+/// <summary>The client and the workers of the last two releases, at today's nodes.</summary>
 public sealed class ReleasedClientTests : RealProcessTests
 {
     private const int Orders = 20;
@@ -21,10 +21,12 @@ public sealed class ReleasedClientTests : RealProcessTests
         Task CallAsync(IHost host, CancellationToken cancellationToken);
     }
 
-    [Fact]
-    public async Task The_client_of_the_last_release_works_and_its_worker_shares_a_queue_with_one_of_today()
+    [Theory]
+    [InlineData(ReleasedLibraries.Previous)]
+    [InlineData(ReleasedLibraries.Last)]
+    public async Task The_client_of_a_release_works_and_its_worker_shares_a_queue_with_one_of_today(string release)
     {
-        var compiling = Task.Run(() => ReleasedLibraries.Create<IApplication>(Dotnet.Repository, ReleasedLibraries.Last, "Client"), Cancel);
+        var compiling = Task.Run(() => ReleasedLibraries.Create<IApplication>(Dotnet.Repository, release, "Client"), Cancel);
         var cluster = NewCluster(new ClusterShape(3) { Policy = "replace" });
         foreach (var node in cluster.Nodes)
         {

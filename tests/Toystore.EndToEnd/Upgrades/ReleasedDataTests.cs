@@ -83,6 +83,7 @@ public sealed class ReleasedDataTests : RealProcessTests
     [InlineData("cecd115", 7, "f24035c76d697bdb23191e84aeade920918078f0751e1dc0ce7a8eecdb990896")]
     [InlineData("0.8.0", 7, "f24035c76d697bdb23191e84aeade920918078f0751e1dc0ce7a8eecdb990896")]
     [InlineData("0.9.0", 7, "b2bc7d3f8b652d2ec96865b68ad8f80e22cca174abe1aed7889e242a747d590f")]
+    [InlineData("0.10.0", 8, "b2bc7d3f8b652d2ec96865b68ad8f80e22cca174abe1aed7889e242a747d590f")]
     public async Task Data_of_a_release_opens_whole_and_its_backup_restores(string release, int level, string bigSha256)
     {
         await new ReleasedArchive(release, "data.tgz").ExtractAsync(Root);

@@ -15,7 +15,10 @@ namespace Toystore.Tests.Released;
 internal sealed class ReleasedLibraries : AssemblyLoadContext
 {
     /// <summary>The last release, whose client and workers must work with today's.</summary>
-    public const string Last = "0.9.0";
+    public const string Last = "0.10.0";
+
+    /// <summary>The release before that. Its clients and workers run beside those of the last one during an upgrade.</summary>
+    public const string Previous = "0.9.0";
 
     private const string Usings = """
         global using System; global using System.Linq; global using System.Threading; global using System.Threading.Tasks;

@@ -8,7 +8,7 @@ using Run = System.Func<string, object[], System.Threading.Tasks.Task<object?>>;
 
 namespace Toystore.Tests.Released;
 
-/// <summary>Today's packages read the queue that each release writes, and share one with the last release.</summary>
+/// <summary>Today's packages read the queue that each release writes, and share one with the previous release.</summary>
 [Slow]
 public sealed class ReleasedQueueTests
 {
@@ -26,7 +26,7 @@ public sealed class ReleasedQueueTests
         Task<IHost> StartWorkerAsync<T>(Run run);
     }
 
-    private static IApplication Last => ApplicationOf(ReleasedLibraries.Last);
+    private static IApplication Previous => ApplicationOf(ReleasedLibraries.Previous);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -34,6 +34,7 @@ public sealed class ReleasedQueueTests
     [InlineData("cecd115", "")]
     [InlineData("0.8.0", "System.String")]
     [InlineData("0.9.0", "System.String")]
+    [InlineData("0.10.0", "System.String")]
     public async Task The_dead_leased_and_ready_jobs_of_a_release_all_run(string release, string type)
     {
         var time = new FakeTimeProvider();
@@ -58,12 +59,12 @@ public sealed class ReleasedQueueTests
     }
 
     [Fact]
-    public async Task The_last_release_and_today_each_take_the_jobs_of_the_other_and_keep_their_type()
+    public async Task The_previous_release_and_today_each_take_the_jobs_of_the_other_and_keep_their_type()
     {
         var queue = _store.GetWorkQueue<string>("q");
         await queue.EnqueueAsync("new", new() { Id = "new" }, Cancel);
-        Assert.Equal("new", await Last.RejectNextAsync(RunAsync));
-        await Last.EnqueueAsync(RunAsync, "old", "old");
+        Assert.Equal("new", await Previous.RejectNextAsync(RunAsync));
+        await Previous.EnqueueAsync(RunAsync, "old", "old");
         var job = await queue.ReceiveAsync(Cancel);
         Assert.Equal("old", job.Value);
         await job.DeadLetterAsync("Rejected.", Cancel);
@@ -75,34 +76,34 @@ public sealed class ReleasedQueueTests
     }
 
     [Fact]
-    public async Task The_last_release_takes_and_adds_jobs_among_those_that_a_host_has_parked()
+    public async Task The_previous_release_takes_and_adds_jobs_among_those_that_a_host_has_parked()
     {
         var queue = _store.GetWorkQueue<object>("q");
         using var host = await new QueueHost(_store).On<string>().On<Uri>().StartAsync();
         await queue.EnqueueAsync(1, cancellationToken: Cancel);
         await queue.EnqueueAsync(2, cancellationToken: Cancel);
-        await Last.EnqueueAsync(RunAsync, "first", "first");
+        await Previous.EnqueueAsync(RunAsync, "first", "first");
         Assert.Equal("first", await host.NextAsync());
 
-        Assert.Equal("1", await Last.RejectNextAsync(RunAsync));
-        await Last.EnqueueAsync(RunAsync, "second", "second");
+        Assert.Equal("1", await Previous.RejectNextAsync(RunAsync));
+        await Previous.EnqueueAsync(RunAsync, "second", "second");
         Assert.Equal("second", await host.NextAsync());
         using var numbers = await new QueueHost(_store).On<int>().StartAsync();
         await numbers.NextAsync();
     }
 
     [Fact]
-    public async Task Hosts_of_the_last_release_and_of_today_share_a_queue_and_each_runs_what_the_other_has_passed_over()
+    public async Task Hosts_of_the_previous_release_and_of_today_share_a_queue_and_each_runs_what_the_other_has_passed_over()
     {
         var events = _store.GetWorkQueue<OrderEvent>("q");
-        await Last.EnqueueAsync<OrderEvent>(RunAsync, new Placed("18", 1), "old event");
+        await Previous.EnqueueAsync<OrderEvent>(RunAsync, new Placed("18", 1), "old event");
         await events.EnqueueAsync(new Placed("17", 3), new() { Id = "new event" }, Cancel);
         await _store.GetWorkQueue<Mail>("q").EnqueueAsync(new("ann"), new() { Id = "mail", DueAt = DateTimeOffset.UnixEpoch }, Cancel);
         using var bystander = await new QueueHost(_store).On<Uri>().StartAsync();
         await UntilAsync(static report => report.Stranded.Sum(static jobs => jobs.Count) == 3);
 
         // The only handler of that release declines the events, and marks them.
-        using var mailer = await Last.StartWorkerAsync<Mail>(RunAsync);
+        using var mailer = await Previous.StartWorkerAsync<Mail>(RunAsync);
         await UntilAsync(static report => report is { Counts: (2, 0, 0, 0), Hosts.Count: 2 });
         Assert.Equal(JobState.Completed, (await events.FindAsync("mail", Cancel))?.State);
 
@@ -113,11 +114,11 @@ public sealed class ReleasedQueueTests
     }
 
     [Fact]
-    public async Task The_only_handler_of_the_last_release_runs_a_derived_job_of_today()
+    public async Task The_only_handler_of_the_previous_release_runs_a_derived_job_of_today()
     {
         var events = _store.GetWorkQueue<OrderEvent>("q");
         var id = await events.EnqueueAsync(new Placed("17", 3), cancellationToken: Cancel);
-        using var host = await Last.StartWorkerAsync<OrderEvent>(RunAsync);
+        using var host = await Previous.StartWorkerAsync<OrderEvent>(RunAsync);
         await RedisServer.UntilAsync("the job is completed", async () =>
             await events.FindAsync(id, Cancel) is { State: JobState.Completed }
         );
@@ -125,7 +126,7 @@ public sealed class ReleasedQueueTests
     }
 
     [Fact]
-    public async Task A_job_that_the_last_release_has_taken_over_does_not_show_the_host_of_its_earlier_attempt()
+    public async Task A_job_that_the_previous_release_has_taken_over_does_not_show_the_host_of_its_earlier_attempt()
     {
         var time = new FakeTimeProvider();
         var store = new InMemoryToystore(time);
@@ -136,7 +137,7 @@ public sealed class ReleasedQueueTests
         Assert.NotNull((await queue.Commands.FindAsync("job", 0, Cancel))?.Host);
 
         time.Advance(TimeSpan.FromMinutes(1));
-        await Last.LeaseNextAsync(RunOn(store));
+        await Previous.LeaseNextAsync(RunOn(store));
         var job = Assert.Single((await queue.Commands.ListJobsAsync(JobState.Running, null, 10, Cancel)).Jobs);
         Assert.True(job is { Attempts: 2, Host: null, StartedAt: null }, $"{job}");
     }

@@ -8,7 +8,7 @@ using StoredForm = (string Hex, string? ContentType);
 namespace Toystore.Tests.Released;
 
 /// <summary>
-/// Today's libraries read the values that each release writes, and the last release reads theirs. The typed calls first came with 056d2e3.
+/// Today's libraries read the values that each release writes, and the last two read theirs. The typed calls first came with 056d2e3.
 /// </summary>
 [Slow]
 public sealed class ReleasedValuesTests
@@ -33,7 +33,7 @@ public sealed class ReleasedValuesTests
         Task<byte[]?> GetEntryAsync(StoredForm stored);
     }
 
-    public static TheoryData<string> Releases => ["056d2e3", "f0b1760", "cecd115", "0.8.0", "0.9.0"];
+    public static TheoryData<string> Releases => ["056d2e3", "f0b1760", "cecd115", "0.8.0", "0.9.0", "0.10.0"];
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -65,7 +65,7 @@ public sealed class ReleasedValuesTests
             Assert.Equal(theirs, await StoredAsync(ours, "k"));
             Assert.Equal(value, await store.UpdateAsync<T>("k", static same => same!, type, null, Cancel));
             Assert.Equal(theirs, await StoredAsync(ours, "k"));
-            if (release == ReleasedLibraries.Last)
+            if (release is ReleasedLibraries.Previous or ReleasedLibraries.Last)
             {
                 Assert.Equal(value, await old.GetAsync(await StoredAsync(ours, "k"), type));
             }
@@ -85,7 +85,7 @@ public sealed class ReleasedValuesTests
         await store.SetAsync("k", "4111", type, null, Cancel);
         var ours = await StoredAsync(store, "k");
         Assert.Equal(release != "f0b1760", ours == theirs); // f0b1760 skips the converter when it writes
-        if (release == ReleasedLibraries.Last)
+        if (release is ReleasedLibraries.Previous or ReleasedLibraries.Last)
         {
             Assert.Equal("4111", await old.GetAsync(ours, type));
         }
@@ -108,7 +108,7 @@ public sealed class ReleasedValuesTests
     {
         var old = ApplicationOf(release);
         var ours = await CheckEntryAsync(await old.SetEntryAsync(Entry, EntryOptions));
-        if (release == ReleasedLibraries.Last)
+        if (release is ReleasedLibraries.Previous or ReleasedLibraries.Last)
         {
             Assert.Equal(Entry, await old.GetEntryAsync(ours));
         }

@@ -22,7 +22,7 @@ namespace Toystore.Tests.Stored;
 /// </summary>
 public sealed class StoredDirectoryTests : IDisposable
 {
-    private const int NewestReleased = 7;
+    private const int NewestReleased = 8;
 
     private static readonly JsonSerializerOptions Web = new(JsonSerializerDefaults.Web);
     private static readonly string Folder = Path.Combine(Sources.Root, "tests", "Stored");
