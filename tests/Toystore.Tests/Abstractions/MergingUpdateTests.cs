@@ -231,6 +231,15 @@ public sealed class MergingUpdateTests
         });
 
     [Fact]
+    public async Task An_update_that_merges_writes_a_sibling_if_no_copy_can_be_read()
+    {
+        var store = new InMemoryToystore();
+        await AddAsync(store, "cart", "bread");
+        Assert.Equal(["eggs"], await AddAsync(new Unreadable(store), "cart", "eggs"));
+        Assert.Equal(["bread", "eggs"], (await store.GetAsync<string[]>("cart", Merge, cancellationToken: Cancel))!.Order());
+    }
+
+    [Fact]
     public void An_update_succeeds_when_the_disk_of_the_leader_is_full() => TestCluster.Run(Five, async cluster =>
         {
             await AddAsync(cluster[0], "cart", "bread");
@@ -264,6 +273,16 @@ public sealed class MergingUpdateTests
 
     private static async Task<string[]> AddAsync(IToystore store, Key cart, string item, WriteOptions? options = null) =>
         [.. (await store.UpdateAsync<string[]>(cart, items => [.. items ?? [], item], Merge, writeOptions: options)).Order()];
+
+    /// <summary>A store that takes writes, but in which no owner answers a read.</summary>
+    private sealed class Unreadable(IToystore store) : DelegatingToystore(store)
+    {
+        public override ValueTask<ReadOutcome> GetAsync(
+            Key key,
+            ReadOptions? options = null,
+            CancellationToken cancellationToken = default
+        ) => new(new ReadOutcome.Unavailable(Needed: 1, Got: 0, "The owners timed out."));
+    }
 
     /// <summary>A store in which another client writes the key after every read.</summary>
     private sealed class Outrun(IToystore store) : DelegatingToystore(store)

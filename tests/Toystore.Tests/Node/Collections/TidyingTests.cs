@@ -105,6 +105,25 @@ public sealed class TidyingTests
             }
         );
 
+    // The floor cannot rise while the other owners are down.
+    [Fact]
+    public void An_element_that_arrives_before_its_head_is_kept_while_the_floor_is_below_it() =>
+        Unpacked.Run(
+            async (cluster, owners) =>
+            {
+                await cluster.StopAsync(owners[2]);
+                Assert.Equal("1", await cluster.AskAsync(owners[0], "sadd {t} b"));
+                await cluster.PassAsync(100);
+                var element = new StoreBatch().Put(Added, await RecordAsync(cluster, owners[0]));
+                cluster.Crash(owners[0]);
+                cluster.Crash(owners[1]);
+                await cluster.Nodes[owners[2]].Store.Kept.WriteAsync(element, Durability.Fsync, CancellationToken.None);
+                await cluster.StartAsync(owners[2]);
+                await cluster.PassAsync(20_000);
+                Assert.Equal(ValueKind.Element, Assert.Single((await cluster.CopyAsync(owners[2], Added.Key)).Siblings.ToArray()).Kind);
+            }
+        );
+
     // 4,200 is more than the arrivals that evict a collection.
     [Fact]
     public void A_collection_stays_in_memory_while_the_tombstones_of_its_elements_are_swept() =>

@@ -2,10 +2,12 @@ using System.Text;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Runtime;
 using Toystore.Simulation.Scheduling;
 using Toystore.Storage;
+using Toystore.Tests.Core.Placement;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Copies;
@@ -50,6 +52,35 @@ public sealed class ReplicaTests
                 await first.Stored;
                 await second.Stored;
                 Assert.Equal(["b"], Texts((await replica.ReadAsync(K, default)).Container));
+            }
+        );
+
+    [Fact]
+    public void A_streamed_record_does_not_erase_a_concurrent_write_that_is_on_its_way_to_the_disk() =>
+        Run(
+            async (replica, store, mint) =>
+            {
+                store.HoldWrites();
+                var pending = await replica.ApplyWriteAsync(K, Put("a"), Durability.Fsync, new WritePermit());
+                var dot = new Dot(new ActorId(new NodeId(2), 1), HybridTime.At(mint.Now));
+                var streaming = StreamAsync(replica, Container.Empty.Put(new Sibling(dot, "b"u8.ToArray()), default));
+                store.ReleaseWrites();
+                await pending.Stored;
+                await streaming;
+                Assert.Equal(["a", "b"], Texts((await replica.ReadAsync(K, default)).Container).Order(StringComparer.Ordinal));
+            }
+        );
+
+    [Fact]
+    public void A_streamed_record_that_arrives_late_does_not_replace_a_newer_value() =>
+        Run(
+            async (replica, _, _) =>
+            {
+                var old = await replica.ApplyWriteAsync(K, Put("old"), Durability.Fsync, new WritePermit());
+                await old.Stored;
+                await (await replica.ApplyWriteAsync(K, Put("new", old.Result.Context), Durability.Fsync, new WritePermit())).Stored;
+                await StreamAsync(replica, old.Result);
+                Assert.Equal(["new"], Texts((await replica.ReadAsync(K, default)).Container));
             }
         );
 
@@ -566,6 +597,24 @@ public sealed class ReplicaTests
                 Assert.Equal(actor, mint.Actor);
             }
         );
+
+    // Stores a record as an owner does for the leader: in a group if it can join one, and otherwise on its own.
+    private static async Task StreamAsync(Replica replica, Container record)
+    {
+        var bytes = new byte[ContainerCodec.SizeOf(record)];
+        ContainerCodec.Write(record, bytes);
+        var topology = Clusters.Topology(Clusters.Of(3));
+        var group = replica.NewGroup(Durability.Fsync);
+        group.Expect(1, new ClusterSnapshot(new NodeId(1), topology, new Ring(topology)));
+        if (group.TryJoin(StoreKey.Data(K), bytes))
+        {
+            await group.WriteAsync();
+        }
+        else
+        {
+            await (await replica.MergeAsync(K, record, Durability.Fsync, completes: false)).Stored;
+        }
+    }
 
     private static ClientWrite Put(string text, VersionVector seen = default) =>
         new(TestCluster.Value(text), seen, Coverage.Seen, null, default);

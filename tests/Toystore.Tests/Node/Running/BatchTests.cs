@@ -62,6 +62,19 @@ public sealed class BatchTests
         });
 
     [Fact]
+    public void A_batch_that_is_repeated_at_the_next_leader_after_a_cut_does_not_run_twice() =>
+        LogWorld.Run(async cluster =>
+        {
+            var named = cluster.NewTry();
+            Assert.Equal(["1"], Replies(await cluster.TryAsync(named, OperationOf("incr n"))));
+            await cluster.PassAsync(LogWorld.Settling);
+            cluster.Crash(0);
+            await cluster.PassAsync(1000);
+
+            Assert.Equal(["1"], Replies(await cluster.TryAsync(named with { Term = cluster.NewTry().Term }, OperationOf("incr n"))));
+        });
+
+    [Fact]
     public void A_batch_that_waits_for_its_key_does_not_run_after_its_senders_next_one() => LogWorld.Run(LogWorld.Five, async cluster =>
         {
             var far = cluster.KeyWhere(static owners => !owners.Contains(0));

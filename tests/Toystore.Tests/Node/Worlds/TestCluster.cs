@@ -23,6 +23,9 @@ internal sealed record ClusterShape(int Members = 3, int N = 3, int R = 2, int W
     /// <summary>The settings that the cluster is founded with; null for the defaults.</summary>
     public ClusterSettings? Settings { get; init; }
 
+    /// <summary>The level that the cluster is founded at.</summary>
+    public int Level { get; init; } = ClusterLevel.Newest;
+
     /// <summary>The regions that the members are in; null if there are none.</summary>
     public RegionPlan? Regions { get; private init; }
 
@@ -76,6 +79,9 @@ internal sealed class TestNode(NodeId id, NodeClock clock, MemoryStore kept)
     /// <summary>What others left on its machine that are no members any more.</summary>
     public IReadOnlyList<FormerStore> FormerStores { get; set; } = [];
 
+    /// <summary>The task that a start at an old level waits for, in the place of the raise.</summary>
+    public Task Raised { get; set; } = Task.CompletedTask;
+
     /// <summary>Which start of its machine this is.</summary>
     public Guid Boot { get; set; }
 }
@@ -124,12 +130,12 @@ internal sealed class TestCluster
         var policies = string.Join(',', _options.Policies.Select(static each => $"{each.Prefix}={each.Policy}"));
         var caches = string.Join(',', shape.Settings?.Caches.All.Select(static mark => $"{mark}={mark.BytesMax}") ?? []);
         var name = $"{shape.Members} {shape.N} {shape.R} {shape.W} {shape.Settings} {caches} {policies} {shape.Regions} {shape.IsLaidOut}";
-        name += string.Join(',', _options.LocalPrefixes);
+        name += $" {shape.Level} {string.Join(',', _options.LocalPrefixes)}";
         _topology = Topologies.GetOrAdd(name, _ =>
         {
             var setup = OptionsReader.Read(_options, out var problems);
             Assert.Empty(problems);
-            var founded = (shape.Regions?.Spread(setup!) ?? setup!).Topology.FoundedAt(ClusterLevel.Newest);
+            var founded = (shape.Regions?.Spread(setup!) ?? setup!).Topology.FoundedAt(shape.Level);
             if (shape.IsLaidOut)
             {
                 founded = founded.LaidOut();
@@ -374,7 +380,7 @@ internal sealed class TestCluster
             it.Engine.DriveVoters(ChangeAsync);
         }
 
-        await it.Engine.StartAsync(static () => Task.CompletedTask, CancellationToken.None);
+        await it.Engine.StartAsync(() => it.Raised, CancellationToken.None);
         it.IsUp = true;
     }
 
