@@ -42,7 +42,8 @@ internal static class Catalogue
             LogRuleMutations.All,
         }
             .SelectMany(all => all)
-            .Select(FoundLate.Aim),
+            .Select(FoundLate.Aim)
+            .Select(FoundByTests.Aim),
     ];
 
     // Local keys take no conditions.

@@ -7,6 +7,9 @@ namespace Toystore.Simulation.Mutations;
 /// </summary>
 internal sealed class MutatedTree : IDisposable
 {
+    private const string Simulator = "Toystore.Simulation";
+    private const string UnitTests = "Toystore.Tests"; // it references the simulator
+
     private static readonly string[] Folders =
     [
         "src/Toystore.Abstractions",
@@ -14,11 +17,14 @@ internal sealed class MutatedTree : IDisposable
         "src/Toystore.Core",
         "src/Toystore.Queues",
         "src/Toystore.Storage",
+        "src/Toystore.Storage.Redis",
         "src/Toystore.Node",
         "src/Toystore.Server",
         "src/Toystore.Testing",
         "tests/Toystore.Simulation",
         "tests/Toystore.Simulation.Resp",
+        "tests/Toystore.Tests",
+        "tests/Shared",
     ];
     private static readonly string[] Files =
     [
@@ -27,6 +33,7 @@ internal sealed class MutatedTree : IDisposable
         "BannedSymbols.txt",
         "global.json",
         "tests/Runtime.props",
+        "tests/Tests.props",
     ];
 
     // The copy's own: it does nothing but what SeedHunt is asked.
@@ -41,8 +48,10 @@ internal sealed class MutatedTree : IDisposable
     public string Directory { get; }
 
     /// <summary>The program that was built: <see cref="SeedHunt"/>.</summary>
-    public string Program =>
-        Path.Combine(Directory, "tests", "Toystore.Simulation", "bin", "Release", "net11.0", "Toystore.Simulation.dll");
+    public string Program => ProgramOf(Simulator);
+
+    /// <summary>The program of the unit tests. It is built only if a mutation names one.</summary>
+    public string Tests => ProgramOf(UnitTests);
 
     /// <summary>The directory with the solution in it, above this program.</summary>
     /// <exception cref="PlantingException">There is none.</exception>
@@ -70,7 +79,7 @@ internal sealed class MutatedTree : IDisposable
         {
             tree.Copy(root);
             tree.Plant(mutations);
-            await tree.BuildAsync(cancellationToken);
+            await tree.BuildAsync(mutations.Any(static each => each.Test is not null) ? UnitTests : Simulator, cancellationToken);
             return tree;
         }
         catch
@@ -81,6 +90,8 @@ internal sealed class MutatedTree : IDisposable
     }
 
     public void Dispose() => System.IO.Directory.Delete(Directory, recursive: true);
+
+    private string ProgramOf(string project) => Path.Combine(Directory, "tests", project, "bin", "Release", "net11.0", $"{project}.dll");
 
     private void Copy(string root)
     {
@@ -126,7 +137,7 @@ internal sealed class MutatedTree : IDisposable
         File.WriteAllText(Path.Combine(Directory, "tests", "Toystore.Simulation", "Program.cs"), ProgramSource);
     }
 
-    private async Task BuildAsync(CancellationToken cancellationToken)
+    private async Task BuildAsync(string project, CancellationToken cancellationToken)
     {
         // Nothing is fetched: whoever runs this has just built the original with the same packages.
         var noPackages = Path.Combine(Directory, "no-packages");
@@ -141,7 +152,7 @@ internal sealed class MutatedTree : IDisposable
             var argument in (string[])
                 [
                     "build",
-                    "tests/Toystore.Simulation",
+                    $"tests/{project}",
                     "-c",
                     "Release",
                     "-v",
@@ -154,7 +165,6 @@ internal sealed class MutatedTree : IDisposable
                     "-p:TreatWarningsAsErrors=false",
                     "-p:GenerateDocumentationFile=false",
                     "-p:DebugType=none",
-                    "-p:UseAppHost=false",
                 ]
         )
         {

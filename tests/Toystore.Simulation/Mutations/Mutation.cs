@@ -25,6 +25,9 @@ internal sealed record Mutation(string Name, string Sentence, params IReadOnlyLi
     /// <summary>The seed that found it last (<see cref="FoundLate"/>); null if the first few seeds do.</summary>
     public ulong? FoundIn { get; init; }
 
+    /// <summary>The unit test that finds it in place of seeds, as <c>Class.Method</c> (<see cref="FoundByTests"/>); null for none.</summary>
+    public string? Test { get; init; }
+
     /// <summary>
     /// Returns the seeds to try, in order. A change of timing makes a seed lose its bug, but its variants have the shape and the faults
     /// that the bug needs, so they come before the other seeds.

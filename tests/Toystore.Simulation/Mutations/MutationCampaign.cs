@@ -54,7 +54,11 @@ internal sealed class MutationCampaign(TextWriter output)
             output.WriteLine($"{mutations.Count} mutations are planted in a copy of the sources, which is built.");
             using var tree = await MutatedTree.MakeAsync(MutatedTree.FindRoot(), mutations, cancellationToken);
             using var hunter = new Hunter(tree.Program, WaitTimeout);
-            return await HuntAsync(options, mutations, hunter.HuntAsync, original, cancellationToken);
+            Hunt hunt = (name, seeds, ended, stopping) =>
+                mutations.FirstOrDefault(each => each.Name == name) is { Test: { } test } mutation
+                    ? TestHunt.RunAsync(tree.Tests, mutation.Name, test, stopping)
+                    : hunter.HuntAsync(name, seeds, ended, stopping);
+            return await HuntAsync(options, mutations, hunt, original, cancellationToken);
         }
         catch (PlantingException e)
         {
@@ -117,7 +121,7 @@ internal sealed class MutationCampaign(TextWriter output)
         {
             var seeds = one.Found is null ? $"not in {one.Seeds}" : one.Seeds.ToString(CultureInfo.InvariantCulture);
             var first = one.Mutation.Seeds(1)[0];
-            if (first != 1)
+            if (first != 1 && one.Mutation.Test is null)
             {
                 seeds = $"{seeds}, from {first} on";
             }

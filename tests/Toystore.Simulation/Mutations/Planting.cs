@@ -6,14 +6,17 @@ internal static class Planting
     /// <summary>The placeholder in planted code for "this mutation is chosen".</summary>
     public const string Switch = "IsPlanted";
 
+    /// <summary>The environment variable that chooses a mutation from the start of a process.</summary>
+    public const string Variable = "PLANTED_BUG";
+
     /// <summary>The file for the class behind the switch. It is in Abstractions, so that all projects see it.</summary>
     public const string SwitchFile = "src/Toystore.Abstractions/Planted.cs";
 
     /// <summary>The source of the class behind the switch. Without a namespace, so that it needs no using.</summary>
-    public const string SwitchSource = """
+    public const string SwitchSource = $$"""
         public static class Planted
         {
-            private static string s_chosen = "";
+            private static string s_chosen = string.Intern(System.Environment.GetEnvironmentVariable("{{Variable}}") ?? "");
 
             public static void Choose(string name) => s_chosen = string.Intern(name);
 

@@ -46,6 +46,15 @@ public sealed partial class CatalogueTests
         );
 
     [Fact]
+    public void The_tests_that_mutations_name_exist()
+    {
+        var named = Catalogue.All.Select(static mutation => mutation.Test).OfType<string>().ToList();
+        var methods = typeof(CatalogueTests).Assembly.GetExportedTypes().SelectMany(static type => type.GetMethods());
+        Assert.NotEmpty(named);
+        Assert.Empty(named.Except(methods.Select(static method => $"{method.DeclaringType?.Name}.{method.Name}")));
+    }
+
+    [Fact]
     public void Names_are_unique() => Assert.DoesNotContain(Catalogue.All.GroupBy(mutation => mutation.Name), same => same.Count() > 1);
 
     [Fact]
