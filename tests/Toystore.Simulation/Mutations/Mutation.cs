@@ -25,7 +25,7 @@ internal sealed record Mutation(string Name, string Sentence, params IReadOnlyLi
     /// <summary>The seed that found it last (<see cref="FoundLate"/>); null if the first few seeds do.</summary>
     public ulong? FoundIn { get; init; }
 
-    /// <summary>The unit test that finds it in place of seeds, as <c>Class.Method</c> (<see cref="FoundByTests"/>); null for none.</summary>
+    /// <summary>The unit test that finds it, as <c>Class.Method</c> (<see cref="FoundByTests"/>); null if seeds do.</summary>
     public string? Test { get; init; }
 
     /// <summary>
