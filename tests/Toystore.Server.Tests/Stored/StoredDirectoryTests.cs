@@ -180,7 +180,11 @@ public sealed class StoredDirectoryTests : IDisposable
         }
 
         using var settings = JsonDocument.Parse(File.ReadAllText(Path.Combine(_copy, "cluster.json")));
-        options.Policies = settings.RootElement.GetProperty("policies").Deserialize<PolicyOptions[]>(JsonSerializerOptions.Web)!;
+        if (settings.RootElement.TryGetProperty("policies", out var policies))
+        {
+            options.Policies = policies.Deserialize<PolicyOptions[]>(JsonSerializerOptions.Web)!;
+        }
+
         return options;
     }
 
