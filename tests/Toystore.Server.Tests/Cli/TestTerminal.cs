@@ -46,15 +46,8 @@ internal sealed class TestTerminal : IDisposable
 
     public Task<int> RunAsync(params string[] args) => RunAsync(TestContext.Current.CancellationToken, args);
 
-    public Task<int> RunAsync(CancellationToken cancellationToken, params string[] args)
-    {
-        if (args is ["certificates", "make" or "renew", ..] || args.Contains("--tls"))
-        {
-            Machine.SkipIfKeysCannotBeCreated();
-        }
-
-        return ToystoreCommandLine.RunAsync(args, Open(), StartNode, cancellationToken);
-    }
+    public Task<int> RunAsync(CancellationToken cancellationToken, params string[] args) =>
+        ToystoreCommandLine.RunAsync(args, Open(), StartNode, cancellationToken);
 
     /// <summary>The terminal, as commands see it.</summary>
     public Terminal Open()

@@ -19,7 +19,6 @@ public sealed class NodeSecretsTests : IDisposable
 
     public NodeSecretsTests()
     {
-        Machine.SkipIfKeysCannotBeCreated();
         new CertificateFolder(_files.Root, DateTimeOffset.UtcNow).Make([(new NodeId(1), []), (new NodeId(2), [])]);
         File.WriteAllText(_files["disk.key"], Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)));
         File.WriteAllText(_files["short.key"], Convert.ToBase64String(RandomNumberGenerator.GetBytes(16)));

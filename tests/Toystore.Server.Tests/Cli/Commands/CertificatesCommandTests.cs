@@ -43,7 +43,6 @@ public sealed class CertificatesCommandTests : IDisposable
     [Fact]
     public async Task Renew_gives_another_year_to_the_same_key_and_names()
     {
-        Machine.SkipIfKeysCannotBeCreated();
         new CertificateFolder(_files.Root, DateTimeOffset.UtcNow.AddMonths(-13)).Make([(new NodeId(1), ["db1.example.com"])]);
         var key = File.ReadAllText(_files["n1.key"]);
         Assert.Equal(ExitCode.Done, await _terminal.RunAsync("certificates", "renew", _files.Root));
@@ -57,7 +56,6 @@ public sealed class CertificatesCommandTests : IDisposable
     [InlineData(-121, ExitCode.Usage)]
     public async Task No_certificate_outlasts_its_authority(int months, int exitCode)
     {
-        Machine.SkipIfKeysCannotBeCreated();
         new CertificateFolder(_files.Root, DateTimeOffset.UtcNow.AddMonths(months)).Make([(new NodeId(1), [])]);
         Assert.Equal(exitCode, await _terminal.RunAsync("certificates", "renew", _files.Root));
         using var certificate = X509Certificate2.CreateFromPem(File.ReadAllText(_files["n1.pem"]));

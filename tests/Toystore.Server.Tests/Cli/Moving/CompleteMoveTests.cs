@@ -56,7 +56,6 @@ public sealed class CompleteMoveTests : IAsyncLifetime
     [Fact]
     public async Task An_export_deletes_nothing_behind_a_link()
     {
-        Assert.SkipWhen(Machine.IsWine, "Wine cannot create symbolic links.");
         await Store.SetAsync("k", "v", cancellationToken: Cancel);
         await RunAsync("export @outside");
         await Store.RemoveAsync("k", Cancel);

@@ -68,7 +68,6 @@ public sealed class DirectoryTests : IDisposable
     [Fact]
     public async Task An_export_follows_no_symbolic_link_out_of_its_directory()
     {
-        Assert.SkipWhen(Machine.IsWine, "Wine cannot create symbolic links.");
         _values["link/x"] = [7];
         await using var node = await StoreAsync();
         var outside = Directory.CreateDirectory(Path.Combine(_directory, "outside")).FullName;
@@ -159,7 +158,6 @@ public sealed class DirectoryTests : IDisposable
     [Fact]
     public async Task Links_are_not_imported()
     {
-        Assert.SkipWhen(Machine.IsWine, "Wine cannot create symbolic links.");
         await using var node = await StoreAsync();
         File.CreateSymbolicLink(Path.Combine(_directory, "passwd"), "/etc/passwd");
         var terminal = new TestTerminal();

@@ -419,11 +419,7 @@ public sealed class PeerTlsTests : IDisposable
                 AllowsPlain = mode != Require,
             };
 
-    private CertificateFolder Folder(string name, DateTimeOffset now)
-    {
-        Machine.SkipIfKeysCannotBeCreated();
-        return new CertificateFolder(_files[name], now);
-    }
+    private CertificateFolder Folder(string name, DateTimeOffset now) => new CertificateFolder(_files[name], now);
 
     // The file gets another time, however coarse the clock of its file system is.
     private void Replace(string file, string with) => File.WriteAllText(_files[file], File.ReadAllText(_files[with]));

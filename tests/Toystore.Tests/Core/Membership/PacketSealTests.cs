@@ -18,7 +18,6 @@ public sealed class PacketSealTests
     [InlineData(32)]
     public void A_sealed_packet_opens_with_its_key(int bytes)
     {
-        Assert.SkipWhen(Machine.IsWine && bytes == 24, "Wine has no AES-GCM with keys of 192 bits.");
         Assert.True(ClusterKey.TryCreate(Enumerable.Repeat((byte)7, bytes).ToArray(), out var key));
         var seal = Seal(Ring(key!));
         var packet = seal.Seal(Body);
