@@ -98,7 +98,10 @@ internal sealed class TwoDiskComparison(TextWriter output, string[] leftOut) : I
                     await comparison.CompareAsync(name, of, plan, cluster);
                 }
 
-                output.WriteLine($"A follower's calls went {cluster.DescribeLeaders(follower)}.");
+                if (!leftOut.Contains(Follower))
+                {
+                    output.WriteLine($"A follower's calls went {cluster.DescribeLeaders(follower)}.");
+                }
             }
         );
         return command.Parse(args).InvokeAsync();

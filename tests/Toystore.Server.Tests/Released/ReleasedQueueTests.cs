@@ -58,13 +58,16 @@ public sealed class ReleasedQueueTests
         );
     }
 
-    [Fact]
-    public async Task The_previous_release_and_today_each_take_the_jobs_of_the_other_and_keep_their_type()
+    [Theory]
+    [InlineData(ReleasedLibraries.Previous)]
+    [InlineData(ReleasedLibraries.Last)]
+    public async Task A_release_and_today_each_take_the_jobs_of_the_other_and_keep_their_type(string release)
     {
+        var old = ApplicationOf(release);
         var queue = _store.GetWorkQueue<string>("q");
         await queue.EnqueueAsync("new", new() { Id = "new" }, Cancel);
-        Assert.Equal("new", await Previous.RejectNextAsync(RunAsync));
-        await Previous.EnqueueAsync(RunAsync, "old", "old");
+        Assert.Equal("new", await old.RejectNextAsync(RunAsync));
+        await old.EnqueueAsync(RunAsync, "old", "old");
         var job = await queue.ReceiveAsync(Cancel);
         Assert.Equal("old", job.Value);
         await job.DeadLetterAsync("Rejected.", Cancel);
