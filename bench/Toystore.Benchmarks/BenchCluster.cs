@@ -319,7 +319,7 @@ internal sealed class BenchCluster : IAsyncDisposable
     public static double Median(IEnumerable<double> values)
     {
         var sorted = values.Order().ToList();
-        return sorted[sorted.Count / 2];
+        return (sorted[(sorted.Count - 1) / 2] + sorted[sorted.Count / 2]) / 2;
     }
 
     /// <summary>A number for a command line.</summary>

@@ -16,7 +16,7 @@ internal sealed class TwoDiskComparison(TextWriter output, string[] leftOut) : I
     private const int FirstPort = 20_400;
     private const int CallersMax = 64;
     private const string Follower = "follower";
-    private const string Connections = "connections";
+    private const string OneConnection = "one-connection";
 
     private static readonly string[] Rivals = ["postgres", "etcd", "redis"];
     private static readonly (string Name, Func<DurableStore, StoreCall> Of)[] Operations =
@@ -42,8 +42,8 @@ internal sealed class TwoDiskComparison(TextWriter output, string[] leftOut) : I
         var without = new Option<string[]>("--without")
         {
             Description =
-                "A rival to leave out, or the row for Toystore through a follower, or for Redis with many connections. May be repeated.",
-        }.AcceptOnlyFromAmong([.. Rivals, Follower, Connections]);
+                "A rival to leave out, or the row for Toystore through a follower, or for Redis with one connection. May be repeated.",
+        }.AcceptOnlyFromAmong([.. Rivals, Follower, OneConnection]);
         var only = BenchOptions.Only([.. Operations.Select(static operation => operation.Name)]);
         var callers = new Option<int[]>("--callers")
         {
@@ -244,10 +244,10 @@ internal sealed class TwoDiskComparison(TextWriter output, string[] leftOut) : I
             databases.Add(Keep(await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{redis.Port},asyncTimeout=60000")).GetDatabase());
         }
 
-        _stores.Add(WaitAofConnection.StoreOf("Redis, one connection", redis.Processor, [databases[0]]));
-        if (!leftOut.Contains(Connections))
+        _stores.Add(WaitAofConnection.StoreOf("Redis, a connection for each caller", redis.Processor, [.. databases]));
+        if (!leftOut.Contains(OneConnection))
         {
-            _stores.Add(WaitAofConnection.StoreOf("Redis, a connection for each caller", redis.Processor, [.. databases]));
+            _stores.Add(WaitAofConnection.StoreOf("Redis, one connection", redis.Processor, [databases[0]]));
         }
     }
 
