@@ -87,9 +87,9 @@ public sealed class StoredDirectoryTests : IDisposable
             Assert.Contains("db=1,2", (await cluster.Nodes[0].UsersAsync(Cancel)).Users.Single(static user => user.Name == "tenant").Rules);
         }
 
-        // The other nodes have kept hints for n3.
-        await RedisServer.UntilAsync("all hints have been passed on", async () =>
-            await cluster.Nodes[0].HintsAsync(Cancel) is { Kept.Count: 0, Unknown.Count: 0 }
+        // The other nodes have kept hints for n3. From level 8 on, the log has what it lacks.
+        await RedisServer.UntilAsync("all hints have been passed on, and no owner is behind", async () =>
+            await cluster.Nodes[0].HintsAsync(Cancel) is { Kept.Count: 0, Unknown.Count: 0, SecondsBehind: null }
         );
         await cluster.ShowAllAsync(
             expected,
