@@ -14,7 +14,7 @@ public sealed class NodePageTests : RealProcessTests
         await using var browser = await Browser.StartAsync();
         var visit = await browser.OpenAsync(cluster[1], "nodes/n4");
         var dialog = visit.Page.GetByRole(AriaRole.Dialog);
-        await visit.PressAsync("Zone…");
+        await OpenDialogAsync("Zone…");
         await visit.PressAsync("Show the plan");
         await visit.SeesAsync("Nothing to change.");
         Assert.Equal(0, await visit.Button("Do it").CountAsync());
@@ -25,7 +25,7 @@ public sealed class NodePageTests : RealProcessTests
         await visit.PressAsync("Cancel");
 
         await cluster[4].KillAsync();
-        await visit.PressAsync("Remove…");
+        await OpenDialogAsync("Remove…");
         await visit.PressAsync("Show the plan");
         await visit.SeesAsync("Nothing has been changed yet.");
         await visit.TakePictureAsync("remove-plan");
@@ -39,6 +39,13 @@ public sealed class NodePageTests : RealProcessTests
         await Assertions.Expect(dialog).ToHaveCountAsync(0, new() { Timeout = (float)Browser.Limit.TotalMilliseconds });
         await visit.SeesAsync("n4 is not a member of this cluster.");
         Assert.Empty(visit.Complaints);
+
+        // A dialog takes the focus a moment after it has appeared, and would swallow a key that is pressed before that.
+        async Task OpenDialogAsync(string button)
+        {
+            await visit.PressAsync(button);
+            await visit.SeesAsync(visit.Page.Locator(".mud-dialog:focus-within"));
+        }
     }
 
     [Fact]
